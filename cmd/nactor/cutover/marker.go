@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"nactor/internal/backup"
 	"nactor/internal/configs"
@@ -39,5 +40,35 @@ func (r *rollback) findMarker(ctx context.Context) (bool, error) {
 func (r *rollback) removeMarker(ctx context.Context) {
 	if r.marked {
 		_ = r.java.SyncAPI(r.version).RemoveConfig(ctx, configs.Name{Key: r.marker()}) // a leftover does no harm
+	}
+}
+
+// A machine that misses the opening of the ports needs a second marker, because an open port alone may be
+// that of a machine that has rebooted.
+
+func (r *rollback) completionMarker() configs.Key {
+	key := r.marker()
+	key.DataID += "-complete"
+	return key
+}
+
+func (r *rollback) leaveCompletionMarker(ctx context.Context) {
+	content := &backup.Config{Type: configs.DefaultType, Content: "Run nactor upgrade return on the machines with closed ports. The last one removes this config."}
+	_ = r.java.SyncAPI(r.version).PutConfig(ctx, r.completionMarker(), content, "") // without it, they need --force
+}
+
+// isComplete reports whether any machine has given Java the services.
+func (r *rollback) isComplete(ctx context.Context) bool {
+	if r.restorer().restored || r.hasFile(restoredFile) || !r.hasConfigs() {
+		return true
+	}
+	found, _ := r.java.SyncAPI(r.version).HasConfig(ctx, r.completionMarker()) // the caller asks again
+	return found
+}
+
+// removeCompletionMarker does so once the ports of all other machines are open.
+func (r *rollback) removeCompletionMarker(ctx context.Context) {
+	if !slices.ContainsFunc(r.peers.others(), func(i int) bool { return !r.servesClients(ctx, r.peers.members[i]) }) {
+		_ = r.java.SyncAPI(r.version).RemoveConfig(ctx, configs.Name{Key: r.completionMarker()}) // a leftover does no harm
 	}
 }

@@ -23,6 +23,7 @@ const (
 	storeDir          = "store"
 	instancesFile     = "instances"
 	lastInstancesFile = "last-instances" // the ephemeral ones, when a return closed the ports
+	restoredFile      = "restored"       // this machine has given Java the services
 	exportDir         = "export"
 )
 
@@ -105,6 +106,9 @@ type plan struct {
 
 	// Origin says when the last read began, and which key has signed Java's tokens.
 	Origin copies.Origin `json:"origin"`
+
+	// OldKeyDigest identifies Java's token key, if Nactor has got another.
+	OldKeyDigest string `json:"oldKeyDigest,omitempty"`
 }
 
 // loadPlan returns the zero value if a home has none.

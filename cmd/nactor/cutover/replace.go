@@ -154,6 +154,9 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 	return "from " + r.peers.members[coordinator].String(), r.agree(ctx, func(ctx context.Context) error {
 		p := plan{StoreID: voters.NewID(time.Now())}
 		p.Origin.JavaTokens = r.tokens
+		if r.tokens.OldTokenKey {
+			p.OldKeyDigest = keyDigest(r.Config.Access.JavaSecret)
+		}
 		for _, m := range r.peers.members {
 			address := settings.Peer{Host: m.Host, Port: (&settings.Config{Port: m.Port}).RaftPort()}
 			p.Voters = append(p.Voters, raft.Server{ID: raft.ServerID(file.NewIdentity().Store), Address: raft.ServerAddress(address.String())})

@@ -77,7 +77,7 @@ func (c contents) resolveOverrides() {
 	for key, saved := range c.services {
 		for _, in := range slices.Concat(saved.Instances, c.ephemeral[key]) {
 			if o := saved.Overrides[in.Addr()]; o != nil {
-				resolved := o.Inherit(in.Weight, in.Enabled)
+				resolved := o.YieldTo(in, true).Inherit(in.Weight, in.Enabled)
 				saved.Overrides[in.Addr()] = &naming.Override{Weight: resolved.Weight, Enabled: resolved.Enabled, Metadata: resolved.Metadata}
 			}
 		}

@@ -9,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
+	"nactor/internal/sys/files"
 	"nactor/internal/sys/firewall"
 )
 
@@ -25,6 +27,7 @@ type rollback struct {
 	current bool // this run has voted, and the node's store did not lag then
 	marked  bool // it has found the marker
 
+	rerun  bool // an earlier run has begun to switch this machine
 	tool   firewall.Tool
 	closed bool             // the firewall rule is in effect
 	copies *ephemeralCopies // nil unless this run has registered them
@@ -64,12 +67,14 @@ func Return(ctx context.Context, o Options) error {
 	r.java = r.localClient()
 	defer r.java.Close()
 	r.closed = machine.FindClosedPorts(r.Home) != nil
-	r.Firewall = r.Firewall || r.closed
-	defer func() {
-		if r.copies != nil {
-			r.copies.close()
+	r.rerun = do == finish
+	r.Firewall = r.Firewall || r.closed || (r.rerun && r.hasFile(lastInstancesFile)) // a reboot removes the rule
+	if !r.rerun && !r.closed {                                                       // they may be left from a return that a replacement has ended
+		if err := errors.Join(os.RemoveAll(path(r.Home, lastInstancesFile)), os.RemoveAll(path(r.Home, restoredFile))); err != nil {
+			return err
 		}
-	}()
+	}
+	defer r.endCopies()
 	r.printCost(ctx)
 	err = r.run(ctx, direction{
 		verb: returnVerb, runsTarget: r.runsJava, staged: returnAgreed, undo: r.undo,
@@ -271,24 +276,30 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	if skipped, err := r.awaitTurn(ctx); skipped != "" || err != nil {
 		return skipped, err
 	}
-	before, after, err := readStores(r.Config, r.closed)
+	// After a reboot this machine is open, but others may still keep their clients out.
+	guarded := r.closed || (r.hasFile(lastInstancesFile) && len(r.startedMembers()) > 1)
+	before, after, err := readStores(r.Config, guarded)
+	writing, stop := r.untilRestoredElsewhere(ctx)
+	defer stop()
 	if err == nil {
-		err = giveBack(ctx, r.java.SyncAPI(r.version), before, after)
+		err = giveBack(writing, r.java.SyncAPI(r.version), before, after)
 	}
 	result := fmt.Sprintf("%d with persistent instances, overrides or settings", len(after.services))
 	checked := r.startedMembers()
-	if r.closed && r.hasServices() && (err == nil || r.Force) {
+	if guarded && r.hasServices() && (err == nil || r.mayLoseData()) {
 		var completeErr error
-		checked, completeErr = r.complete(ctx, before, after)
+		checked, completeErr = r.complete(writing, before, after)
 		err = errors.Join(err, completeErr)
 		result += fmt.Sprintf(", %d with ephemeral instances", len(after.ephemeral))
 	}
 	switch {
 	case err == nil:
-	case r.Force && ctx.Err() == nil:
+	case r.restorer().restored:
+		return "another machine has done that", nil
+	case r.mayLoseData() && ctx.Err() == nil:
 		result = "continuing because of --force: " + err.Error()
 	default:
-		return "", fmt.Errorf("%w\nTo finish without that data, add --force", err)
+		return "", fmt.Errorf("%w\nTo finish without that data, run the command again with --force", err)
 	}
 	if r.peers.self != coordinator {
 		if err := r.leaveMarker(ctx); err != nil {
@@ -296,6 +307,13 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 				r.peers.members[coordinator], err)
 		}
 	}
+	if guarded && len(checked) < len(r.peers.members) {
+		r.leaveCompletionMarker(ctx)
+	}
+	if names := mixedServices(before, after); len(names) > 0 {
+		result += "; Java takes these services for persistent, and rejects their ephemeral instances: " + someOf(names)
+	}
+	_ = files.WriteAtomic(path(r.Home, restoredFile), nil, 0o600) // without it, a rerun writes them again
 	r.peers.announce(ctx, func(own *vote, _ []vote) {
 		own.Stance = finished
 		own.Complete = checked
@@ -303,9 +321,35 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	return result, nil
 }
 
+// mayLoseData reports whether a failure to fill Java is ignored. With a firewall, a --force for one of the
+// checks must not open the ports early.
+func (r *rollback) mayLoseData() bool { return r.Force && (r.rerun || !r.Firewall) }
+
+func (r *rollback) hasFile(name string) bool {
+	_, err := os.Stat(path(r.Home, name))
+	return err == nil
+}
+
+// untilRestoredElsewhere ends the writes of a coordinator that was rerun while another machine took its place.
+func (r *rollback) untilRestoredElsewhere(parent context.Context) (_ context.Context, stop func()) {
+	ctx, cancel := context.WithCancel(parent)
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		defer cancel()
+		_ = r.peers.changed.WaitUntil(ctx, func() bool { return r.restorer().restored }) // or until stop
+	})
+	return ctx, func() {
+		cancel()
+		watcher.Wait()
+	}
+}
+
 // awaitTurn waits for the machines with lower addresses, and returns why this one need not give Java
 // the services, or "".
 func (r *rollback) awaitTurn(ctx context.Context) (skipped string, err error) {
+	if r.hasFile(restoredFile) && r.findMember(ctx, r.servesClients) != "" { // clients may have written since
+		return "an earlier run has done that", nil
+	}
 	if r.restorer().mayBeLate() {
 		r.marked, err = r.findMarker(ctx)
 		if err != nil && !r.restorer().restored {

@@ -39,7 +39,7 @@ func expect(before, after contents) (want map[naming.Key]expectation, copies map
 		for _, in := range saved.Instances {
 			e.listed = append(removed(e.listed, []*naming.Instance{in}), saved.Overrides[in.Addr()].Apply(in)) // Java keeps one per ip:port
 		}
-		isEphemeral := len(old)+len(saved.Instances) == 0 // Java has only one kind in a service
+		isEphemeral := !isPersistent(key, before, after)
 		for _, in := range after.ephemeral[key] {
 			if listed := saved.Overrides[in.Addr()].Apply(in); isEphemeral && listed.Enabled && in.Healthy {
 				copies[key] = append(copies[key], listed)
@@ -76,7 +76,7 @@ const probePort = 2
 
 func (r *rollback) addProbe(ctx context.Context, before, after contents, want map[naming.Key]expectation, copies map[naming.Key][]*naming.Instance) error {
 	for key, saved := range after.services {
-		if len(saved.Overrides) == 0 || len(saved.Instances)+len(before.services[key].Instances) > 0 {
+		if len(saved.Overrides) == 0 || isPersistent(key, before, after) {
 			continue
 		}
 		overridden := placeholderAt(probePort)
@@ -198,6 +198,32 @@ func (r *rollback) awaitClients(ctx context.Context) (string, error) {
 		return "these have not registered again; restart them if they run: " + someOf(unseen), nil
 	}
 	return "the copies of their instances have ended", nil
+}
+
+// endCopies first waits for the clients if a step has failed after the other machines have opened their ports.
+func (r *rollback) endCopies() {
+	if r.copies == nil {
+		return
+	}
+	if r.restorer().restored {
+		_, _ = r.awaitClients(r.Decided) // it returns no error
+	}
+	r.copies.close()
+}
+
+// mixedServices returns those whose ephemeral instances Java cannot hold.
+func mixedServices(before, after contents) (names []string) {
+	for key := range after.ephemeral {
+		if isPersistent(key, before, after) {
+			names = append(names, key.String())
+		}
+	}
+	return names
+}
+
+// isPersistent reports the kind of a service in Java, which has only one kind of instances in each.
+func isPersistent(key naming.Key, before, after contents) bool {
+	return len(before.services[key].Instances)+len(after.services[key].Instances) > 0
 }
 
 // someOf lists the first names.

@@ -3,7 +3,6 @@ package cutover
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -47,10 +46,11 @@ func publishCopies(ctx context.Context, java *nacos.Server, all map[naming.Key][
 	c := &ephemeralCopies{held: maps.Clone(all)}
 	c.publish = func(key naming.Key, instances []*naming.Instance) {
 		var next []*naming.Instance
+		hasOverrides := slices.ContainsFunc(all[key], func(in *naming.Instance) bool { return in.Registered != nil })
 		for i, in := range all[key] {
 			if slices.Contains(instances, in) {
 				next = append(next, new(*in)) // the publisher would not send the same one again
-			} else if !java.SupportsBatch() {
+			} else if hasOverrides && !java.SupportsBatch() {
 				next = append(next, placeholderAt(probePort+1+i))
 			}
 		}
@@ -120,7 +120,7 @@ func (c *ephemeralCopies) awaitClients(ctx context.Context, registered func(cont
 			due := max(naming.ConnectionGrace, 2*naming.BeatInterval(in.Metadata))
 			expired := (settled && waited > due) || waited > maxCopyTime
 			if unknown := back == nil || back[key][naming.Addr{}] > 0; expired && !unknown {
-				unseen = append(unseen, fmt.Sprintf("%s:%d of %s", in.IP, in.Port, key))
+				unseen = append(unseen, addressOf(key, in))
 			}
 			return expired
 		})

@@ -64,14 +64,14 @@ func (r *rollback) rule(ctx context.Context) firewall.Rule {
 		{Number: r.Config.Port, Except: slices.Compact(members)},
 		{Number: r.Config.GRPCPort(), Except: []netip.Addr{ownSource}},
 	}}
-	if bound, err := netip.ParseAddr(r.Config.BindAddress); err == nil && !bound.IsUnspecified() {
-		rule.Host = bound.Unmap().WithZone("") // another server may have these ports on another address
+	if bound, err := netip.ParseAddr(r.Config.BindAddress); err == nil && bound.IsLoopback() {
+		rule.Host = bound.Unmap() // a trial cluster on one machine. Otherwise Java's gRPC port is on all addresses
 	}
 	return rule
 }
 
 const (
-	// closeTimeout limits the wait for the other machines, because instances time out behind closed ports.
+	// closeTimeout limits the wait for the other machines.
 	closeTimeout = 5 * time.Second
 	// drainTime lets the last acknowledged writes reach the disks of all nodes.
 	drainTime = time.Second
@@ -86,19 +86,30 @@ func (r *rollback) closePorts(ctx context.Context) (string, error) {
 	case r.JavaPID() != 0: // as after a reboot; closing would end its clients' registrations
 		return "left open, because Java already runs", nil
 	}
-	if err := errors.Join(r.findFirewall(), r.saveInstances()); err != nil { // for a rerun
+	if err := r.findFirewall(); err != nil {
 		return "", err
+	}
+	isFirstSave := !r.hasFile(lastInstancesFile) // after a reboot, Nactor's own file is worse
+	if isFirstSave {
+		if err := r.saveInstances(); err != nil {
+			return "", err
+		}
 	}
 	if err := machine.ClosePorts(r.Home, r.tool, r.rule(ctx)); err != nil {
 		return "", err
 	}
 	r.closed = true
+	closedAt := time.Now()
 	r.peers.take(ctx, closed)
 	r.awaitOthers(ctx, closeTimeout, closed)
 	if err := wake.Sleep(ctx, drainTime); err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%d and %d, with %s", r.Config.Port, r.Config.GRPCPort(), r.tool), r.saveInstances()
+	result := fmt.Sprintf("%d and %d, with %s", r.Config.Port, r.Config.GRPCPort(), r.tool)
+	if isFirstSave && time.Since(closedAt) < 2*drainTime { // later, instances with short timeouts are gone
+		return result, r.saveInstances()
+	}
+	return result, nil
 }
 
 // awaitOthers waits for a limited time until the commands that still run have reached a stance.
@@ -122,10 +133,14 @@ const lateStartTimeout = 2 * time.Minute
 func (r *rollback) awaitCluster(ctx context.Context) {
 	wait, cancel := context.WithTimeout(ctx, lateStartTimeout)
 	defer cancel()
-	for r.clustered() && awaitsSnapshot(r.Home) && wake.Sleep(wait, restoreRetry) == nil {
+	for len(r.peers.members) > 1 && awaitsSnapshot(r.Home) {
+		if wake.Sleep(wait, restoreRetry) != nil {
+			fmt.Fprint(r.Out, "(Java has not got a snapshot from another node: see logs/protocol-distro.log) ")
+			break
+		}
 	}
 	r.peers.take(ctx, started)
-	r.awaitOthers(wait, lateStartTimeout, started)
+	r.awaitOthers(ctx, lateStartTimeout, started)
 }
 
 // awaitsSnapshot reports whether Java's log shows that it has not loaded its first Distro snapshot. No API does.
@@ -153,7 +168,7 @@ func (r *rollback) startedMembers() []settings.Peer {
 	return all
 }
 
-// servesClients reports whether another member runs Java with open ports.
+// servesClients reports whether a member runs Java with open ports.
 func (r *rollback) servesClients(ctx context.Context, member settings.Peer) bool {
 	grpc := settings.Peer{Host: member.Host, Port: (&settings.Config{Port: member.Port}).GRPCPort()}
 	conn, err := network.Of(ctx).Dial(ctx, grpc.String(), exchangeTimeout)
@@ -161,7 +176,7 @@ func (r *rollback) servesClients(ctx context.Context, member settings.Peer) bool
 		return false
 	}
 	conn.Close()
-	return member != r.Config.Self() && r.runsJava(ctx, member)
+	return r.runsJava(ctx, member)
 }
 
 // openPorts opens them at once if the machine that has given Java the services has checked this node.
@@ -171,9 +186,10 @@ func (r *rollback) openPorts(ctx context.Context) (string, error) {
 		return v.Stance == finished && slices.Contains(v.Complete, r.Config.Self())
 	})
 	if r.closed && !isChecked {
-		if err := r.catchUp(ctx); err != nil && (!r.Force || ctx.Err() != nil) {
-			return "", fmt.Errorf("%w\nTo open them regardless, add --force", err)
+		if err := r.catchUp(ctx); err != nil && (!r.mayLoseData() || ctx.Err() != nil) {
+			return "", fmt.Errorf("%w\nTo open them regardless, run the command again with --force", err)
 		}
+		r.removeCompletionMarker(ctx)
 	}
 	return "clients can connect", machine.OpenPorts(r.Home)
 }
@@ -186,8 +202,8 @@ func (r *rollback) catchUp(ctx context.Context) error {
 		switch {
 		case i < 0 && r.marked, i >= 0 && !r.hasServices():
 			return nil
-		case i < 0:
-			return fmt.Errorf("no other Java node serves clients yet: run this command on %s too", r.peers.members[coordinator])
+		case i < 0, !r.isComplete(ctx):
+			return fmt.Errorf("no machine has given Java the services yet: run this command on %s too", r.peers.members[coordinator])
 		}
 		other := r.clientOf(r.peers.members[i])
 		defer other.Close()
@@ -196,7 +212,7 @@ func (r *rollback) catchUp(ctx context.Context) error {
 		if err := errors.Join(theirErr, ourErr); err != nil {
 			return err
 		}
-		if err := awaitSubset(ctx, theirs, ours, nil); err != nil {
+		if err := awaitSubset(ctx, theirs, ours, nil, withState); err != nil {
 			return fmt.Errorf("compare with the Java node %s: %w", r.peers.members[i], err)
 		}
 		return nil

@@ -2,6 +2,7 @@ package cutover
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"time"
@@ -17,8 +18,9 @@ import (
 func (r *rollback) printCost(ctx context.Context) {
 	fmt.Fprintf(r.Out, "Returning %s, in %s, to Java. All of %v switch together.\n", r.Config.Self(), r.Home, r.members())
 	if r.Firewall {
-		fmt.Fprintf(r.Out, "A firewall rule keeps clients out until Java has all instances, which takes a minute or two. Deploy nothing meanwhile.\n"+
-			"It does not hold back HTTP from the members' own machines, as of 1.x clients or a proxy there.\n")
+		fmt.Fprintf(r.Out, "A firewall rule keeps clients out until Java has all instances, which takes a minute or two. Deploy nothing,\n"+
+			"and do not interrupt the command: it keeps the instances registered until their clients are back.\n"+
+			"The rule does not hold back HTTP from the members' own machines, as of 1.x clients or a proxy there.\n")
 		return
 	}
 	fmt.Fprint(r.Out, "No server responds until Java has started, which takes a minute or two. For about a minute after that, lists can be\n"+
@@ -48,7 +50,7 @@ func (r *rollback) offlineInstances(ctx context.Context) (names []string, err er
 	for key, list := range lists {
 		for _, in := range list.Instances {
 			if !in.Enabled {
-				names = append(names, fmt.Sprintf("%s:%d of %s", in.IP, in.Port, key))
+				names = append(names, addressOf(key, in))
 			}
 		}
 	}
@@ -71,7 +73,7 @@ func (r *rollback) checkFirewall(ctx context.Context) error {
 	if !r.Firewall {
 		return nil
 	}
-	if _, err := r.offlineInstances(ctx); nacosclient.Denied(err) && !r.Force { // both servers have the same users
+	if _, err := r.offlineInstances(ctx); nacosclient.Denied(err) && !machine.IsKeyRejected(err) { // both servers have the same users
 		return machine.Usagef("--firewall needs an administrator to register instances in Java: run nactor login --server %s (%w)", r.Self, err)
 	}
 	return r.findFirewall()
@@ -88,7 +90,7 @@ type keyChoice struct {
 // advise says which key to leave in Java's setting, and whom to restart. It returns an error if the
 // other key would lock out fewer applications.
 func (k keyChoice) advise(now time.Time) (string, error) {
-	const setting = "Java's token.secret.key in conf/application.properties"
+	const setting = "nacos.core.auth.plugin.nacos.token.secret.key (for Nacos 2.0: nacos.core.auth.default.token.secret.key)"
 	since := k.replacedAt.Local().Format(time.DateTime)
 	allNew := k.replacedAt.Add(k.tokenTTL)
 	mostlyNew := now.After(k.replacedAt.Add(k.tokenTTL / 2))
@@ -113,6 +115,8 @@ func (k keyChoice) advise(now time.Time) (string, error) {
 		", and those that get 403, because they have renewed their token." + wait + ".", nil
 }
 
+func keyDigest(key auth.Secret) string { return fmt.Sprintf("%.4x", sha256.Sum256(key)) }
+
 func (r *rollback) checkTokens() error {
 	a := r.Config.Access
 	if !a.Required {
@@ -120,7 +124,8 @@ func (r *rollback) checkTokens() error {
 	}
 	// Without a key for Nactor alone, a second one is Java's only if the replacement has seen it in use.
 	usesSecond := a.JavaSecret != nil && r.plan.Origin.OldTokenKey
-	choice := keyChoice{tokenTTL: a.TokenTTL, javaHasNew: !a.OwnKeyDiffers && !usesSecond}
+	newIsRemoved := keyDigest(a.Secret) == r.plan.OldKeyDigest
+	choice := keyChoice{tokenTTL: a.TokenTTL, javaHasNew: !a.OwnKeyDiffers && !usesSecond && !newIsRemoved}
 	if r.plan.Origin.OldTokenKey {
 		choice.replacedAt = r.plan.Origin.At
 	}

@@ -90,7 +90,7 @@ func (s source) checkComplete(ctx context.Context, listed nacosclient.Lists, lis
 	for member, other := range s.others {
 		listOther, err := other.Lister(ctx)
 		if err == nil {
-			err = awaitSubset(ctx, listOther, list, listed)
+			err = awaitSubset(ctx, listOther, list, listed, addressOf)
 		}
 		if err != nil {
 			return fmt.Errorf("compare with the Java node %s: %w; wait until they agree, or restart the node that is wrong", member, err)
@@ -103,14 +103,14 @@ func (s source) checkComplete(ctx context.Context, listed nacosclient.Lists, lis
 const comparisons = 10
 
 // awaitSubset returns nil once each instance of theirs has been among ours, or gone. listed is our latest listing.
-func awaitSubset(ctx context.Context, theirs, ours lister, listed nacosclient.Lists) error {
+func awaitSubset(ctx context.Context, theirs, ours lister, listed nacosclient.Lists, name instanceName) error {
 	var missing []string
 	for round := range comparisons {
 		other, err := theirs(ctx)
 		if err != nil {
 			return err
 		}
-		have, want := instanceSet(listed), instanceSet(other)
+		have, want := instanceSet(listed, name), instanceSet(other, name)
 		if round == 0 {
 			missing = slices.Collect(maps.Keys(want))
 		}
@@ -126,11 +126,22 @@ func awaitSubset(ctx context.Context, theirs, ours lister, listed nacosclient.Li
 	return fmt.Errorf("it lists %d instances that this one lacks, such as %s", len(missing), slices.Min(missing))
 }
 
-func instanceSet(lists nacosclient.Lists) map[string]bool {
+// instanceName describes an instance, as far as two nodes must agree on it.
+type instanceName func(naming.Key, *naming.Instance) string
+
+func addressOf(key naming.Key, in *naming.Instance) string {
+	return fmt.Sprintf("%s:%d of %s", in.IP, in.Port, key)
+}
+
+func withState(key naming.Key, in *naming.Instance) string {
+	return fmt.Sprintf("%s with weight=%g and enabled=%t", addressOf(key, in), in.Weight, in.Enabled)
+}
+
+func instanceSet(lists nacosclient.Lists, name instanceName) map[string]bool {
 	set := map[string]bool{}
 	for key, list := range lists {
 		for _, in := range list.Instances {
-			set[fmt.Sprintf("%s:%d of %s", in.IP, in.Port, key)] = true
+			set[name(key, in)] = true
 		}
 	}
 	return set

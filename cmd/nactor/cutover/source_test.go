@@ -21,10 +21,10 @@ func TestSourceMustNotLackInstancesForLong(t *testing.T) {
 				return nacosclient.Lists{{Name: "orders"}: {Instances: []*naming.Instance{{IP: "127.0.0.1"}}}}, nil
 			}
 		}
-		if err := awaitSubset(t.Context(), listsAfter(0), listsAfter(3*time.Second), nil); err != nil {
+		if err := awaitSubset(t.Context(), listsAfter(0), listsAfter(3*time.Second), nil, addressOf); err != nil {
 			t.Errorf("an instance in transit: %v", err)
 		}
-		if awaitSubset(t.Context(), listsAfter(0), listsAfter(time.Hour), nil) == nil {
+		if awaitSubset(t.Context(), listsAfter(0), listsAfter(time.Hour), nil, addressOf) == nil {
 			t.Error("a missing instance was accepted")
 		}
 	})
