@@ -17,9 +17,9 @@ func (a *Querier) HandleRevocations(receive func(batch []byte)) {
 	}
 }
 
-// AnnounceRevocations sends the config listeners of closed connections to the other nodes. It does not wait.
-func (a *Querier) AnnounceRevocations(batch []byte) {
-	for _, node := range a.cfg.Nodes() {
+// AnnounceRevocations sends the config listeners of closed connections to other nodes. It does not wait.
+func (a *Querier) AnnounceRevocations(nodes []string, batch []byte) {
+	for _, node := range nodes {
 		a.cfg.Send(node, Inbox, &actorpb.ListenRevocations{Batch: batch})
 	}
 }

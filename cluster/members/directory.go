@@ -70,6 +70,11 @@ func (d *Directory) AwaitedPeers() []string {
 	})
 }
 
+// PeersThatSpeak returns the IDs of the other nodes that are up, and know a protocol version.
+func (d *Directory) PeersThatSpeak(version int) []string {
+	return d.others(func(m *cluster.Member) bool { return m.Up() && m.Protocols.Last >= version })
+}
+
 // HasSuccessors reports whether another node that is not leaving could take over this node's
 // services.
 func (d *Directory) HasSuccessors() bool {

@@ -9,7 +9,7 @@
 //	6    0.6.0: a node confirms that it serves a config; each one that supports this is asked
 //	7    0.7.0: an owner resets overrides, and refreshes the values that they inherit;
 //	     remote nodes own no services; a node relays raft connections, and transfers leadership on request
-//	8    0.8.0: a node acknowledges a raft request while it arrives
+//	8    0.8.0: a node acknowledges a raft request while it arrives, and announces revocations of config listeners
 //
 // # Adding or changing a message
 //
@@ -54,6 +54,9 @@ const Zones = 7
 
 // RaftAcks is the version from which a node acknowledges a raft request while it arrives.
 const RaftAcks = 8
+
+// Revocations is the version from which a node knows ListenRevocations.
+const Revocations = 8
 
 // OldestRelease is the oldest release that has a version in common with this binary.
 const OldestRelease = "0.4.0"

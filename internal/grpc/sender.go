@@ -7,15 +7,15 @@ import (
 	"google.golang.org/grpc"
 )
 
-const maxControl = 8 // control messages at which a client's queue is full
+const maxControl = 8 // groups of control messages at which a client's queue is full
 
 // sender is the state of the goroutine that sends a client's messages. It runs only while there is
 // something to send, so that an idle client does not hold its stack.
 type sender struct {
 	mu       sync.Mutex        // no other lock is taken while it is held
 	stream   grpc.ServerStream // nil before start and after stop
-	controls []*message
-	gzip     bool // negotiated for stream; set before the goroutine first runs
+	controls [][]*message      // in groups, so that many notifications leave room for a redirect
+	gzip     bool              // negotiated for stream; set before the goroutine first runs
 	running  bool
 	woken    bool // since the goroutine last looked for work
 	wg       sync.WaitGroup
@@ -42,8 +42,8 @@ func (c *client) stopSending() {
 // client is not reading and will be ejected.
 func (c *client) sendControl(messages ...*message) {
 	c.sender.mu.Lock()
-	if len(c.sender.controls) < maxControl {
-		c.sender.controls = append(c.sender.controls, messages...)
+	if len(messages) > 0 && len(c.sender.controls) < maxControl {
+		c.sender.controls = append(c.sender.controls, messages)
 	}
 	c.sender.mu.Unlock()
 	c.wake()
@@ -97,7 +97,10 @@ func (s *sender) next(sent bool) (stream grpc.ServerStream, control *message) {
 	}
 	s.woken = false
 	if len(s.controls) > 0 {
-		control, s.controls = s.controls[0], s.controls[1:]
+		control, s.controls[0] = s.controls[0][0], s.controls[0][1:]
+		if len(s.controls[0]) == 0 {
+			s.controls = s.controls[1:]
+		}
 	}
 	return s.stream, control
 }

@@ -12,6 +12,7 @@ import (
 	"nactor/actors/push"
 	"nactor/actors/replica"
 	"nactor/cluster"
+	"nactor/cluster/protocol"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
@@ -57,6 +58,11 @@ func (n *Node) switchesChanged(sw *naming.Switches) {
 
 // send sends a message for the database, which has no peers to send to before the registry runs.
 func (n *Node) send(to, inbox string, message proto.Message) { n.services.Send(to, inbox, message) }
+
+// announceRevocations leaves out the nodes that would log the message as rejected traffic.
+func (n *Node) announceRevocations(batch []byte) {
+	n.services.Querier.AnnounceRevocations(n.directory.PeersThatSpeak(protocol.Revocations), batch)
+}
 
 // From the registry.
 

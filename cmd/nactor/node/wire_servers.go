@@ -61,7 +61,7 @@ func (n *Node) serveGRPC(context.Context) error {
 		Rejections:     &n.rejections,
 		Functions:      n.cfg.Functions,
 		Standalone:     !n.clustered,
-		Announce:       n.services.Querier.AnnounceRevocations,
+		Announce:       n.announceRevocations,
 		MaxMessage:     n.cfg.GRPCMaxMessage,
 		Compress:       n.cfg.GRPCCompression,
 		PushWindow:     n.cfg.PushDelay,
