@@ -100,7 +100,7 @@ func (s *Service) revoked(r *Record) bool {
 
 // ownerMayRead returns a test for the services that the owner's account may read.
 func (s *Service) ownerMayRead(r *Record) func(naming.Key) bool {
-	if s.cfg.Accounts == nil {
+	if s.cfg.Accounts == nil || (s.cfg.OpenServices && r.Owner.ID == "") {
 		return func(naming.Key) bool { return true }
 	}
 	accounts, user := s.cfg.Accounts(), r.Owner.Name

@@ -26,8 +26,10 @@ type Config struct {
 	Configs   *center.Service
 	Registry  naming.Reader
 	Cluster   Cluster
-	// Accounts returns the current accounts. It is nil if authentication is off.
+	// Accounts returns the current accounts. It is nil if rollouts need no login.
 	Accounts func() *auth.Accounts
+	// OpenServices says that services can be read without an account all the same.
+	OpenServices bool
 	// CheckHealth requests a path from an instance. failure is "" if it passes, and err is set if the
 	// check could not be made.
 	CheckHealth func(ip string, port int, path string) (failure string, err error)

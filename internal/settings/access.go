@@ -83,8 +83,9 @@ func (r *reader) access() Access {
 			r.problem(keyAdminPassword, "is rejected: "+err.Error())
 		}
 	}
+	r.management(&a)
 	report := r.warn
-	if a.Required {
+	if a.NeedsAccounts() {
 		report = r.problem
 	}
 	switch strings.ToLower(r.string(keyAuthType)) {
@@ -96,7 +97,6 @@ func (r *reader) access() Access {
 	default:
 		report(keyAuthType, "is not supported: set it to nacos, ldap or oidc")
 	}
-	r.management(&a)
 	return a
 }
 

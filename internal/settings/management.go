@@ -1,10 +1,14 @@
 package settings
 
-import "slices"
+import (
+	"slices"
+
+	"nactor/internal/auth"
+)
 
 // ManagementAuthAdvice says how to get the protection that Nacos 3 has by default.
-const ManagementAuthAdvice = "set " + KeyManagementAuth + "=true on all nodes, which leaves applications without a login; " +
-	"see docs/authentication.md#protect-only-management"
+const ManagementAuthAdvice = "set " + KeyManagementAuth + "=true on all nodes. Applications then need a login only for " +
+	"maintenance calls and config searches; see docs/authentication.md#protect-only-management"
 
 // Nacos 3 serves the management routes of its v1 and v2 APIs only with these switches, and then without a login.
 const (
@@ -57,4 +61,27 @@ func (j *javaSettings) implyManagementAuth() {
 	if !isTrue(j.value(keyAuth)) && (protects(keyAdminAuth) || protects(keyConsoleAuth)) {
 		j.sources = append(j.sources, source{"the login that Nacos 3 requires", map[string]string{KeyManagementAuth: "true"}})
 	}
+}
+
+// ManagementProblems names who must log in after the takeover of a Nacos 3 that protects only management.
+func (t *Takeover) ManagementProblems() (all []Problem) {
+	p := t.properties()
+	if !p.ProtectsManagement() || p.AuthEnabled() {
+		return nil
+	}
+	key := t.java.value(keyTokenSecret)
+	_, weak := auth.ParseSecret(key)
+	if key != "" && (weak != nil || p.Value(keyOwnTokenSecret) != "") {
+		all = append(all, Problem{
+			Found:  "Java's tokens will be rejected, because their key is public, weak, or superseded by " + keyOwnTokenSecret,
+			Advice: "afterwards log in again, and restart the tools that use the admin API. Applications need no token",
+		})
+	}
+	if isTrue(t.java.value(keyLegacyAdminAPI)) || isTrue(t.java.value(keyLegacyConsoleAPI)) {
+		all = append(all, Problem{
+			Found:  "Java serves management routes of v1 and v2 without a login, and Nactor will do so only for those that SDKs call",
+			Advice: "give credentials to the scripts that use the others; see docs/authentication.md#protect-only-management",
+		})
+	}
+	return all
 }

@@ -1,11 +1,14 @@
 package settings
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"nactor/internal/auth"
 )
 
 func TestTakeoverKeepsTheLoginOfNacos3(t *testing.T) {
@@ -43,6 +46,24 @@ func TestTakeoverKeepsTheLoginOfNacos3(t *testing.T) {
 		}
 		if java.NeedsChanges(home) {
 			t.Errorf("%s: a rollback would keep the changes", lines)
+		}
+	}
+}
+
+func TestTakeoverSaysWhoMustLogIn(t *testing.T) {
+	const strong = keyTokenSecret + "=YSBuZXcga2V5IHRoYXQgb25seSB0aGlzIHRlc3QgZXZlciB1c2Vz"
+	for flag, want := range map[string]string{
+		strong: "[]",
+		keyTokenSecret + "=" + auth.DefaultNacosSecret: "tokens will be rejected",
+		keyLegacyAdminAPI + "=true":                    "v1 and v2",
+		keyAuthType + "=custom":                        "is not supported",
+	} {
+		plan, err := PlanTakeover(t.TempDir(), JavaCommand{Args: []string{"java", "-D" + keyDeployment + "=merged", "-D" + flag}}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(append(plan.Problems, plan.ManagementProblems()...)); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", flag, got, want)
 		}
 	}
 }

@@ -233,9 +233,11 @@ func (m *member) tryDefaultCredentials(ctx context.Context, server string) {
 	if m.AuthEnabled != "true" {
 		return
 	}
-	token := auth.DecodeSecret(auth.DefaultNacosSecret).Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
-	forger := nacosclient.New(server, nacosclient.Options{Timeout: requestTimeout, Token: func() string { return token }})
-	defer forger.Close()
-	err := (&admin.Client{Client: forger}).CanListServices(ctx)
-	m.DefaultKey = strconv.FormatBool(err == nil)
+	accepts := func(key auth.Secret) bool {
+		token := key.Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Minute)})
+		forger := nacosclient.New(server, nacosclient.Options{Timeout: requestTimeout, Token: func() string { return token }})
+		defer forger.Close()
+		return (&admin.Client{Client: forger}).CanListServices(ctx) == nil
+	}
+	m.DefaultKey = strconv.FormatBool(accepts(auth.DecodeSecret(auth.DefaultNacosSecret)) || accepts(auth.Secret(auth.DefaultNacosSecret)))
 }

@@ -203,8 +203,9 @@ func (n *Node) startRollouts(context.Context) error {
 		CheckHealth: n.prober.CheckURL,
 		Prometheus:  rollout.Prometheus{URL: n.cfg.PrometheusURL, AllowWriters: n.cfg.PrometheusForWriters},
 	}
-	if n.access.Required() {
+	if n.access.ProtectsManagement() {
 		c.Accounts = n.access.Accounts
+		c.OpenServices = !n.access.Required()
 	}
 	n.driver = &driver.Host{
 		Logger: n.logs.Main, System: n.cluster.System(), Rollouts: rollout.New(c), Self: n.directory.ID, Owner: nodes.Driver,

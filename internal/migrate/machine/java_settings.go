@@ -83,7 +83,7 @@ func (s *JavaSettings) Findings() (all []finding.Finding) {
 	case list != "":
 		all = append(all, finding.Finding{Check: "settings", Level: finding.OK, Found: "conf/application.properties gets " + list})
 	}
-	for _, p := range s.Problems {
+	for _, p := range slices.Concat(s.Problems, s.ManagementProblems()) {
 		add(p.Critical, p.Found, p.Advice)
 	}
 	return all
