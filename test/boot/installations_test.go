@@ -38,6 +38,9 @@ var (
 		unit: "supervisor.service", stop: "supervisorctl stop nacos", restart: "supervisorctl restart nacos",
 		settled: "supervisorctl status nacos | grep RUNNING", owned: "supervisorctl pid nacos",
 	}
+	// systemdGroup is a unit that knows the server only as a process in its cgroup.
+	systemdGroup = launcher{unit: systemd.unit, stop: systemd.stop, restart: systemd.restart, settled: systemd.settled}
+
 	rcLocal = launcher{unit: "rc-local.service", stop: shutdown, settled: "systemctl is-active rc-local"}
 	cron    = launcher{unit: "cron.service", stop: shutdown, settled: "systemctl is-active cron"}
 )
@@ -67,6 +70,13 @@ var installations = []installation{
 	{name: "symlink", launcher: systemd, setup: "mv /opt/nacos /opt/nacos-2.5.1; ln -s nacos-2.5.1 /opt/nacos; " + forkingUnit + execStop},
 	{name: "rc-local", launcher: rcLocal, setup: "edit_mode; edit_option db.user.0; script /etc/rc.local " + startup},
 	{name: "cron", launcher: cron, user: "nacos", setup: "edit_mode; echo @reboot " + startup + " | crontab -u nacos -"},
+	{name: "cron-guard", launcher: cron, setup: `script /root/up.sh 'pgrep -f nacos-server.jar && exit' 'cd /opt/nacos/bin' 'bash startup.sh -m standalone'
+		echo @reboot /root/up.sh | crontab -`},
+	{name: "init-script", launcher: systemdGroup, setup: `ln -s ../init.d/nacos /etc/rc3.d/S50nacos
+		script /etc/init.d/nacos bin=/opt/nacos/bin 'case $1 in' 'start) $bin/startup.sh -m standalone ;;' 'stop) $bin/shutdown.sh ;;' esac`},
+	{name: "ignored-option", launcher: rcLocal, setup: "script /etc/rc.local 'for port in 8848; do " + standalone + " -p $port; done'"},
+	{name: "pid-file", launcher: systemd, setup: "edit '/^nohup/a echo $! >/run/nacos.pid'; " + forkingUnit + " PIDFile=/run/nacos.pid"},
+	{name: "tail", launcher: systemdGroup, setup: "script /root/up.sh '" + standalone + " && tail -f /opt/nacos/logs/start.out'; unit ExecStart=/root/up.sh"},
 
 	{name: "jar-unit", launcher: systemd, setup: "unit 'ExecStart=" + runJar + "'",
 		refusal: `ExecStart=.*/bin/startup\.sh`, remedy: forkingUnit + "; systemctl restart nacos"},
