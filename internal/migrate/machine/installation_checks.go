@@ -2,6 +2,7 @@ package machine
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -110,6 +111,9 @@ func (in installation) checkOrigin() []finding.Finding {
 	case owner != nil && (len(owner.Commands) > 0 || in.bypassedStartup()):
 		return []finding.Finding{bootFinding(finding.Blocker,
 			owner.Name+" does not run bin/startup.sh, and would start Java again", in.useStartup(owner, Nactor))}
+	case in.bypassedStartup() && in.java.Unit != "" && in.java.Unit != launcher.Unit(os.Getpid()):
+		return []finding.Finding{bootFinding(finding.Blocker, "something in "+in.java.Unit+" has started Java without bin/startup.sh",
+			"make it run "+in.startCommand()+" instead, and restart Nacos in that way. As root, nactor upgrade preflight --home may find it")}
 	case in.bypassedStartup():
 		return []finding.Finding{bootFinding(finding.Warning,
 			"bin/startup.sh has not started this Java", "if a script has, make it run "+in.startCommand()+" instead")}

@@ -57,16 +57,23 @@ func (m *Machine) currentOwner() *launcher.Launcher {
 // StartServer starts a server unless it runs: by the restart command if there is one, and otherwise
 // directly. The command gets no terminal, so that no password prompt extends the pause.
 func (m *Machine) StartServer(s Server, direct Command) error {
-	if m.RestartCommand != "" {
-		if s == Java && m.Owner() != nil {
-			// Its manager may be restarting it already. supervisord would then stop only the script, and start a second Java.
-			m.awaitProcess(s)
-		}
-		if m.pid(s) == 0 {
-			m.beginDetachedRestart()
-		}
+	if m.mayRespawn(s) {
+		m.awaitProcess(s)
+	}
+	if m.RestartCommand != "" && m.pid(s) == 0 {
+		m.beginDetachedRestart()
 	}
 	return m.EnsureServer(s, direct)
+}
+
+// mayRespawn reports whether a supervisor or a loop may start a server by itself, and must go first.
+// Otherwise there would be two, because supervisord stops only the script. systemd stops the whole
+// unit, which harms only a Java that already gets its data.
+func (m *Machine) mayRespawn(s Server) bool {
+	if owner := m.Owner(); owner != nil {
+		return m.RestartCommand != "" && (s == Java || owner.Manager != launcher.Systemd)
+	}
+	return m.installation.Foreground || m.installation.startup.Foreground
 }
 
 // StartJavaWith starts Java with additional flags, once its unit or program is stopped. Restarts have them

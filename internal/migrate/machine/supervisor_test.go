@@ -79,8 +79,8 @@ func (c restartCase) machine(t *testing.T) (_ *Machine, actions *[]string) {
 
 func TestServerRunsWhateverTheRestartDoes(t *testing.T) {
 	failure := errors.New("exit status 1")
-	unit := &launcher.Launcher{Name: "nacos.service", AtBoot: true}
-	busy := &launcher.Launcher{Name: "nacos.service", AtBoot: true, Running: true}
+	unit := &launcher.Launcher{Name: "nacos.service", Manager: launcher.Systemd, AtBoot: true}
+	busy := &launcher.Launcher{Name: "nacos.service", Manager: launcher.Systemd, AtBoot: true, Running: true}
 	const done, outside, direct = "At the next boot, nacos.service starts Nactor.", "outside nacos.service", "started directly"
 	for name, tt := range map[string]struct {
 		restartCase
