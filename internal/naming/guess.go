@@ -81,9 +81,9 @@ const CopyProcess = "java"
 
 // MayBeCopy reports whether an instance may come from a replaced Nacos rather than from its application.
 // Persistent copies, and those that heartbeats keep, have no mark of their own.
-func (in *Instance) MayBeCopy() bool {
-	awaitsClient := in.Client != nil && in.Client.Node == CopyProcess
-	return awaitsClient || in.Precedence == ByHeartbeat || !in.Ephemeral
+func (i *Instance) MayBeCopy() bool {
+	awaitsClient := i.Client != nil && i.Client.Node == CopyProcess
+	return awaitsClient || i.Precedence == ByHeartbeat || !i.Ephemeral
 }
 
 // Sets reports whether the override decides a field. o may be nil.
