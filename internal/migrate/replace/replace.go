@@ -102,7 +102,7 @@ func (r *replacement) explainMissingJava(err error) error {
 	if r.Home == "" {
 		return err
 	}
-	if err != nil && r.NactorPID() == 0 {
+	if errors.As(err, new(*machine.UsageError)) && r.NactorPID() == 0 {
 		err = fmt.Errorf("no Java node was found in %s, and %w", r.Home, err)
 	}
 	return cmp.Or(machine.CheckNoStrayJava(r.Home), err)
