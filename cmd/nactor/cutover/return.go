@@ -93,6 +93,9 @@ func Return(ctx context.Context, o Options) error {
 		return err
 	}
 	r.removeMarker(r.Decided)
+	if r.Firewall && len(r.peers.members) > 1 {
+		r.removeCompletionMarker(r.Decided)
+	}
 	nextBoot, err := r.Confirm(r.Decided, machine.Java)
 	if err == nil {
 		fmt.Fprintf(r.Out, "\nDone. Java serves. If an application is still not listed in a minute, restart it.\n%s\n", nextBoot)
@@ -307,7 +310,7 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 				r.peers.members[coordinator], err)
 		}
 	}
-	if guarded && len(checked) < len(r.peers.members) {
+	if r.Firewall && len(r.peers.members) > 1 {
 		r.leaveCompletionMarker(ctx)
 	}
 	if names := mixedServices(before, after); len(names) > 0 {

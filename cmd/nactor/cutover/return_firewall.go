@@ -189,7 +189,6 @@ func (r *rollback) openPorts(ctx context.Context) (string, error) {
 		if err := r.catchUp(ctx); err != nil && (!r.mayLoseData() || ctx.Err() != nil) {
 			return "", fmt.Errorf("%w\nTo open them regardless, run the command again with --force", err)
 		}
-		r.removeCompletionMarker(ctx)
 	}
 	return "clients can connect", machine.OpenPorts(r.Home)
 }
