@@ -46,9 +46,7 @@ func sourceOf(client string) string {
 	if strings.HasSuffix(client, heartbeatSuffix) {
 		return client
 	}
-	_, rest, _ := strings.Cut(client, "_")
-	ip, _, _ := strings.Cut(rest, "_")
-	return canonicalIP(ip)
+	return (&naming.Client{ID: client}).Addr().Unmap().WithZone("").String()
 }
 
 // canonicalIP shortens an IPv6 address, which Java does not.

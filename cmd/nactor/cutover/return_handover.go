@@ -2,7 +2,6 @@ package cutover
 
 import (
 	"context"
-	"strings"
 	"sync"
 	"time"
 
@@ -123,14 +122,13 @@ func (h *handover) record(now nacosclient.Registered) {
 // origin is what a client has in common before and after a reconnect. Several can have the same.
 type origin struct {
 	service naming.Key // zero for all services of a 1.x client
-	source  string     // empty for a client behind a proxy, whose address may change
+	source  string
 }
 
-func originOf(key naming.Key, in *naming.Instance) origin {
-	if source := sourceOf(clientID(in)); in.Client == nil || source == canonicalIP(in.IP) {
-		return origin{key, source}
-	}
-	return origin{service: key}
+// behindProxy reports whether an instance's client connects from another address. A request from there
+// may be anybody's.
+func behindProxy(in *naming.Instance) bool {
+	return in.Client != nil && sourceOf(in.Client.ID) != canonicalIP(in.IP)
 }
 
 // endDeregistered ends the copies of an origin once each of its clients is back or has deregistered.
@@ -140,11 +138,10 @@ func (h *handover) endDeregistered(all []deregistration) {
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	known, awaited := map[origin]bool{}, map[origin]map[registrant]bool{}
+	awaited := map[origin]map[registrant]bool{}
 	for key, instances := range h.saved {
 		for _, in := range instances {
-			o, r := originOf(key, in), registrant{key, clientID(in)}
-			known[o] = true
+			o, r := origin{key, sourceOf(clientID(in))}, registrant{key, clientID(in)}
 			if !h.back[r] {
 				addTo(awaited, o, r)
 			}
@@ -155,19 +152,16 @@ func (h *handover) endDeregistered(all []deregistration) {
 	}
 	requests := map[origin]map[deregistration]bool{} // a set, because Java's replicas log them too
 	for _, d := range all {
-		o := origin{d.Service, sourceOf(d.Client)}
-		if !known[o] && !strings.HasSuffix(d.Client, heartbeatSuffix) {
-			o.source = ""
-		}
 		if !h.seen[registrant{d.Service, d.Client}] {
-			addTo(requests, o, d)
+			addTo(requests, origin{d.Service, sourceOf(d.Client)}, d)
 		}
 	}
 	h.copies.end(func(key naming.Key, in *naming.Instance) bool {
 		accountedFor := func(o origin) bool {
 			return awaited[o][registrant{key, clientID(in)}] && len(requests[o]) >= len(awaited[o])
 		}
-		return accountedFor(originOf(key, in)) || accountedFor(origin{source: clientID(in)})
+		source := sourceOf(clientID(in))
+		return !behindProxy(in) && (accountedFor(origin{key, source}) || accountedFor(origin{source: source}))
 	})
 }
 

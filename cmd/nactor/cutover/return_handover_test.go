@@ -36,10 +36,12 @@ func connected(port int, client string) *naming.Instance {
 
 // direct returns an instance whose client connects from the instance's address.
 func direct(port int, ip string) *naming.Instance {
-	in := connected(port, "1_"+ip+"_1")
+	in := connected(port, fmt.Sprintf("1_%s_%d", ip, port))
 	in.IP = ip
 	return in
 }
+
+func local(port int) *naming.Instance { return direct(port, "127.0.0.1") }
 
 func TestEndOfCopies(t *testing.T) {
 	cart := naming.Key{Namespace: "public", Group: "G", Name: "cart"}
@@ -72,23 +74,33 @@ func TestEndOfCopies(t *testing.T) {
 			deregisters: map[int]deregistration{2: {Client: "2_10.0.0.1_2", Service: shop}, 4: {Client: "2_0:0:0:0:0:0:0:1_2", Service: shop}},
 			want:        map[int]int{1: 2, 2: timeout, 3: 4, 4: timeout}, wantUnreturned: 2,
 		},
-		"behind proxies, the others have to be back": {
-			shop:      []*naming.Instance{connected(1, "1_10.0.0.2_1"), connected(2, "1_10.0.0.1_2")},
-			registers: map[int]registration{6: {2, "2_10.0.0.1_4"}},
+		"clients of one host, of which the others have to be back": {
+			shop:      []*naming.Instance{local(1), local(2)},
+			registers: map[int]registration{6: {2, "2_127.0.0.1_4"}},
 			// A replica logs it again.
-			deregisters: map[int]deregistration{2: {Client: "2_10.0.0.1_3", Service: shop}, 3: {Client: "2_10.0.0.1_3", Service: shop}},
+			deregisters: map[int]deregistration{2: {Client: "2_127.0.0.1_3", Service: shop}, 3: {Client: "2_127.0.0.1_3", Service: shop}},
 			want:        map[int]int{1: 6, 2: 7},
 		},
+		"behind a proxy, the request may be anybody's": {
+			shop:        []*naming.Instance{connected(1, "1_10.0.0.1_1")},
+			deregisters: map[int]deregistration{2: {Client: "2_10.9.9.9_2", Service: shop}, 3: {Client: "2_10.0.0.1_2", Service: shop}},
+			want:        map[int]int{1: timeout}, wantUnreturned: 1,
+		},
+		"a provider's host is the proxy of another": {
+			shop:        []*naming.Instance{direct(1, "10.0.0.1"), connected(2, "1_10.0.0.1_2")},
+			deregisters: map[int]deregistration{2: {Client: "2_10.0.0.1_3", Service: shop}},
+			want:        map[int]int{1: timeout, 2: timeout}, wantUnreturned: 2,
+		},
 		"a client that is back deregisters only its own": {
-			shop:        []*naming.Instance{connected(1, "1_10.0.0.1_1"), connected(2, "1_10.0.0.1_2")},
-			registers:   map[int]registration{2: {1, "2_10.0.0.1_3"}},
-			deregisters: map[int]deregistration{5: {Client: "2_10.0.0.1_3", Service: shop}},
+			shop:        []*naming.Instance{local(1), local(2)},
+			registers:   map[int]registration{2: {1, "2_127.0.0.1_3"}},
+			deregisters: map[int]deregistration{5: {Client: "2_127.0.0.1_3", Service: shop}},
 			want:        map[int]int{1: 3, 2: timeout}, wantUnreturned: 1,
 		},
 		"clients without copies deregister": {
-			shop: []*naming.Instance{connected(1, "1_10.0.0.1_1")}, uncopied: []*naming.Instance{connected(2, "1_10.0.0.1_2")},
-			registers:   map[int]registration{2: {3, "2_10.0.0.1_3"}},
-			deregisters: map[int]deregistration{4: {Client: "2_10.0.0.1_3", Service: shop}, 5: {Client: "2_10.0.0.1_4", Service: shop}},
+			shop: []*naming.Instance{local(1)}, uncopied: []*naming.Instance{local(2)},
+			registers:   map[int]registration{2: {3, "2_127.0.0.1_3"}},
+			deregisters: map[int]deregistration{4: {Client: "2_127.0.0.1_3", Service: shop}, 5: {Client: "2_127.0.0.1_4", Service: shop}},
 			want:        map[int]int{1: timeout}, wantUnreturned: 1,
 		},
 		"a 1.x client registers one of its services anew": {
