@@ -112,8 +112,11 @@ func (m *Mesh) Reachable(id string) bool {
 // Arriving reports whether a node's messages wait behind one that is arriving slowly, from it or from
 // its relay.
 func (m *Mesh) Arriving(id string) bool {
-	via := (*m.routes.Load())[id]
-	return m.arriving != nil && (m.arriving(id) || via != "" && m.arriving(via))
+	if m.arriving == nil {
+		return false
+	}
+	relay := (*m.routes.Load())[id]
+	return m.arriving(id) || (relay != "" && m.arriving(relay))
 }
 
 // Relayed reports whether a node's messages are arriving through a relay, which proves that it is

@@ -45,6 +45,19 @@ type MergeResult struct {
 // and replicate it back. After that it would have expired there too.
 const tombstoneTTL = 2 * naming.DefaultDeleteTimeout
 
+// maxTombstoneAge bounds the memory that [Views.HoldTombstones] can take.
+const maxTombstoneAge = 10 * time.Minute
+
+// HoldTombstones restarts the lifetime of all tombstones, because a message that they supersede may be
+// in transit.
+func (s *Views) HoldTombstones() { s.heldAt.Store(int64(s.now())) }
+
+// expired reports whether a tombstone's lifetime is over.
+func (s *Views) expired(removedAt, now naming.Instant) bool {
+	age, held := now.Since(removedAt), naming.Instant(s.heldAt.Load())
+	return age > maxTombstoneAge || age > tombstoneTTL && (held == 0 || now.Since(held) > tombstoneTTL)
+}
+
 // maxTombstones limits the tombstones of one service; the oldest are dropped. It exceeds the size
 // of a large service, all of whose instances may deregister within a minute.
 const maxTombstones = 16384
@@ -243,7 +256,7 @@ func (m *merger) merge(r naming.Registration, from Source, timestamp func() uint
 		m.removed = true
 		return
 	}
-	if r.Health == naming.Expired && m.now.Since(r.RemovedAt) > tombstoneTTL {
+	if r.Health == naming.Expired && m.views.expired(r.RemovedAt, m.now) {
 		return
 	}
 	listed, current, known := m.lookup(r)
@@ -461,8 +474,8 @@ func (s *Views) Prune(emptyTTL time.Duration) {
 		sh := &s.shards[i]
 		sh.Lock()
 		for key, e := range sh.expiring {
-			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool { return now.Since(r.RemovedAt) > tombstoneTTL })
-			e.withdrawn = slices.DeleteFunc(e.withdrawn, func(w withdrawal) bool { return now.Since(w.at) > tombstoneTTL })
+			e.tombstones = slices.DeleteFunc(e.tombstones, func(r naming.Registration) bool { return s.expired(r.RemovedAt, now) })
+			e.withdrawn = slices.DeleteFunc(e.withdrawn, func(w withdrawal) bool { return s.expired(w.at, now) })
 			if e.emptiedAt != 0 && now.Since(e.emptiedAt) > emptyTTL+tombstoneTTL {
 				e.emptiedAt = 0
 				if v := e.view; v != nil && len(v.Instances) == 0 {

@@ -359,6 +359,27 @@ func TestHealthOfPersistentInstances(t *testing.T) {
 	r.checkConsistent(t)
 }
 
+func TestHeldTombstones(t *testing.T) {
+	for _, tt := range []struct{ held, kept time.Duration }{
+		{2 * tombstoneTTL, 3 * tombstoneTTL},
+		{2 * maxTombstoneAge, maxTombstoneAge},
+	} {
+		r := newRig(naming.V2)
+		r.merge(FromReplica, r.tombstone("1.1.1.1", "a", 6))
+		age := time.Duration(0)
+		for ; len(r.shard(key).entries) > 0; age += time.Second {
+			if age <= tt.held {
+				r.HoldTombstones()
+			}
+			r.clock = r.clock.Add(time.Second)
+			r.Prune(0)
+		}
+		if want := tt.kept + time.Second; age != want {
+			t.Errorf("held for %v, a tombstone is pruned after %v, want %v", tt.held, age, want)
+		}
+	}
+}
+
 // A tombstone is kept as long as another node may still list the instance.
 func TestTombstonesArePruned(t *testing.T) {
 	r := newRig(naming.V2)

@@ -57,7 +57,7 @@ func (m *merger) mergePublication(r naming.Registration) {
 	case !p.Supersedes(known):
 		m.Diverged = m.Diverged || known.Supersedes(p)
 		return
-	case p.Withdrawn() && listed == nil && m.now.Since(r.RemovedAt) > tombstoneTTL:
+	case p.Withdrawn() && listed == nil && m.views.expired(r.RemovedAt, m.now):
 		return
 	case p.Withdrawn():
 		m.addWithdrawal(withdrawal{p, r.RemovedAt})

@@ -33,8 +33,9 @@ type Views struct {
 	drops   atomic.Uint64 // see [Views.Drops]
 
 	leases leases
-	stale  atomic.Bool // see [Views.Suspend]
-	synced atomic.Bool // [Views.Resume] has been called
+	heldAt atomic.Int64 // see [Views.HoldTombstones]
+	stale  atomic.Bool  // see [Views.Suspend]
+	synced atomic.Bool  // [Views.Resume] has been called
 
 	now        func() naming.Instant
 	onChange   func(Notice)

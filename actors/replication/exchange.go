@@ -169,6 +169,14 @@ func (l *link) compare(reverse bool) {
 	}
 }
 
+// exchangeSoon starts an exchange now, or after the running one.
+func (l *link) exchangeSoon() {
+	l.mu.Lock()
+	l.pull.due = true
+	l.mu.Unlock()
+	l.exchangeIfDue()
+}
+
 // exchangeIfDue starts an exchange that is due. It lets a running one end first: a restart would queue
 // another digest on a link that is full.
 func (l *link) exchangeIfDue() {

@@ -214,9 +214,8 @@ func (l *link) skip() {
 	l.next, l.acked, l.urgent = next, next-1, false
 	l.inFlight.reset()
 	l.transfer.backlog = true
-	l.pull.due = true // the digest shows the peer that it is behind
 	l.mu.Unlock()
-	l.exchangeIfDue()
+	l.exchangeSoon() // the digest shows the peer that it is behind
 }
 
 func (l *link) canSend() bool {
@@ -328,6 +327,7 @@ func (l *link) receiveAck(m *actorpb.Merged) {
 // arriving is called while a message is arriving slowly, here or at the peer. Responses wait behind it,
 // and a resend would only lengthen that queue. It returns the process that the peer's last changes came from.
 func (l *link) arriving(now naming.Instant) (process uint64) {
+	l.r.cfg.Views.HoldTombstones()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.unackedSince != 0 && !l.reported.Load() { // only an acknowledgement ends that

@@ -58,8 +58,7 @@ func TestOutdatedMessages(t *testing.T) {
 			l := a.link("b")
 			transferFor(l, tt.transfer)
 			time.Sleep(tt.silence)
-			m := &actorpb.Changes{Services: [][]byte{{0}}, Time: a.time.Now() - uint64(tt.age)}
-			if got := a.outdated(l, m); got != tt.outdated {
+			if got := a.outdated(l, tt.age); got != tt.outdated {
 				t.Errorf("%+v: outdated is %t", tt, got)
 			}
 		})
@@ -74,7 +73,7 @@ func TestQueueBehindATransfer(t *testing.T) {
 		transferFor(l, 2*maxTransit)
 		for i := range 10 {
 			time.Sleep(time.Second)
-			if a.outdated(l, &actorpb.Changes{Services: [][]byte{{0}}, Time: a.time.Now() - uint64(2*maxTransit)}) {
+			if a.outdated(l, 2*maxTransit) {
 				t.Fatalf("message %d is outdated", i)
 			}
 		}

@@ -62,6 +62,7 @@ type Replicator struct {
 	ids         atomic.Uint64
 	graceUntil  atomic.Int64 // naming.Instant until which heartbeat timeouts are suspended
 	recompareAt atomic.Int64 // when to run anti-entropy with all peers, or 0
+	muteUntil   atomic.Int64 // naming.Instant until which digests get no response
 
 	mu          sync.Mutex
 	links       map[string]*link // by node
@@ -293,16 +294,20 @@ func (r *Replicator) paused() bool { return r.cfg.Paused != nil && r.cfg.Paused(
 // age returns the time since a cluster time.
 func (r *Replicator) age(at uint64) time.Duration { return time.Duration(r.cfg.Time.Now() - at) }
 
-// outdated reports whether a message must be ignored.
-func (r *Replicator) outdated(l *link, message proto.Message) bool {
+// transit returns how long a message with registrations was in transit, and 0 for any other.
+func (r *Replicator) transit(message proto.Message) time.Duration {
 	m, ok := message.(interface {
 		GetServices() [][]byte
 		GetTime() uint64
 	})
 	if !ok || len(m.GetServices()) == 0 || m.GetTime() == 0 {
-		return false
+		return 0
 	}
-	age := r.age(m.GetTime())
+	return r.age(m.GetTime())
+}
+
+// outdated reports whether a message of some age must be ignored.
+func (r *Replicator) outdated(l *link, age time.Duration) bool {
 	if age <= timeouts.MaxPause || l == nil || r.paused() {
 		return age > maxTransit
 	}
@@ -310,6 +315,9 @@ func (r *Replicator) outdated(l *link, message proto.Message) bool {
 	defer l.mu.Unlock()
 	return !l.transfer.admit(r.cfg.Clock.Now(), age)
 }
+
+// muted reports whether this node has just merged a message that was long in transit.
+func (r *Replicator) muted() bool { return int64(r.cfg.Clock.Now()) < r.muteUntil.Load() }
 
 func (r *Replicator) link(id string) *link {
 	r.mu.Lock()
@@ -323,8 +331,15 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 	if m, ok := message.(*actorpb.Known); ok && l != nil {
 		l.resizePage(m, r.age(m.Time))
 	}
-	if r.outdated(l, message) {
+	age := r.transit(message)
+	if r.outdated(l, age) {
 		return // what still matters is sent again
+	}
+	if age > maxDelay {
+		// The peer has skipped the changes after it. Pull those first: a response to a digest could
+		// fill the uplink with instances that are long removed.
+		r.muteUntil.Store(int64(r.cfg.Clock.Now().Add(timeouts.Request)))
+		defer l.exchangeSoon()
 	}
 	switch m := message.(type) {
 	case *actorpb.Changes:
@@ -346,7 +361,7 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 		}
 	case *actorpb.Digest:
 		r.cfg.Time.Observe(m.Time)
-		if l != nil && !r.stale() { // otherwise the peer retries: without a link it would miss later changes
+		if l != nil && !r.stale() && !r.muted() { // otherwise the peer retries: without a link it would miss later changes
 			l.receiveDigest(m)
 		}
 	case *actorpb.Known:

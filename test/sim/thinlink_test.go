@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/internal/timeouts"
 	"nactor/test/harness/listcheck"
 	"nactor/test/harness/simnet"
 	"nactor/test/harness/tier"
@@ -172,6 +173,29 @@ func TestLargePublicationOverThinLink(t *testing.T) {
 		w.net.SetBandwidth("c", simnet.Megabit)
 		w.within(2*r.transferLimit(), "c has caught up", w.start("c").serving) // both peers send it
 		w.expectComplete("c", r)
+	})
+}
+
+// A publication that is withdrawn on its way arrives when its tombstone is over a minute old.
+func TestLatePublicationStaysWithdrawn(t *testing.T) {
+	tier.Full(t)
+	inWorld(t, *firstSeed, fiveNodes, func(w *world) {
+		w.flags["c"] = flags{remote: true}
+		w.startAll()
+		w.awaitNearLeader()
+		r, key := registry{1, 700}, keys(1)[0]
+		var all []*naming.Instance
+		for i := range r.instances {
+			all = append(all, largeInstance(i))
+		}
+		lists := func(name string) bool { return w.node(name).findInstance(key, all[0].IP, true) != nil }
+		w.net.SetBandwidth("c", simnet.Megabit)
+		conn := w.publish("a", key, all...)
+		time.Sleep(2 * time.Second)
+		conn.Close()
+		w.within(r.transferLimit(), "the publication arrives", func() bool { return lists("c") })
+		w.within(timeouts.Request, "its withdrawal follows", func() bool { return !lists("c") })
+		w.holds(r.transferLimit(), "it stays withdrawn", func() bool { return !slices.ContainsFunc(fiveNodes, lists) })
 	})
 }
 
