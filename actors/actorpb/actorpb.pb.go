@@ -1010,6 +1010,7 @@ type Changes struct {
 	Sure          bool                   `protobuf:"varint,5,opt,name=sure,proto3" json:"sure,omitempty"`        // the sender is in sync with the cluster, so its health states count
 	Time          uint64                 `protobuf:"fixed64,6,opt,name=time,proto3" json:"time,omitempty"`       // the sender's cluster time
 	Patient       bool                   `protobuf:"varint,7,opt,name=patient,proto3" json:"patient,omitempty"`  // no caller waits, so the acknowledgement may be delayed
+	Hold          bool                   `protobuf:"varint,8,opt,name=hold,proto3" json:"hold,omitempty"`        // a message to or from the sender is long in transit, so tombstones must stay
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1089,6 +1090,13 @@ func (x *Changes) GetTime() uint64 {
 func (x *Changes) GetPatient() bool {
 	if x != nil {
 		return x.Patient
+	}
+	return false
+}
+
+func (x *Changes) GetHold() bool {
+	if x != nil {
+		return x.Hold
 	}
 	return false
 }
@@ -5808,7 +5816,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\bdetached\x18\x03 \x01(\bR\bdetached\"r\n" +
 	"\aService\x12$\n" +
 	"\x03key\x18\x01 \x01(\v2\x12.nactor.actors.KeyR\x03key\x12A\n" +
-	"\rregistrations\x18\x02 \x03(\v2\x1b.nactor.actors.RegistrationR\rregistrations\"\xa5\x01\n" +
+	"\rregistrations\x18\x02 \x03(\v2\x1b.nactor.actors.RegistrationR\rregistrations\"\xb9\x01\n" +
 	"\aChanges\x12\x18\n" +
 	"\aprocess\x18\x01 \x01(\x06R\aprocess\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x0e\n" +
@@ -5816,7 +5824,8 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\bservices\x18\x04 \x03(\fR\bservices\x12\x12\n" +
 	"\x04sure\x18\x05 \x01(\bR\x04sure\x12\x12\n" +
 	"\x04time\x18\x06 \x01(\x06R\x04time\x12\x18\n" +
-	"\apatient\x18\a \x01(\bR\apatient\"v\n" +
+	"\apatient\x18\a \x01(\bR\apatient\x12\x12\n" +
+	"\x04hold\x18\b \x01(\bR\x04hold\"v\n" +
 	"\x06Merged\x12\x18\n" +
 	"\aprocess\x18\x01 \x01(\x06R\aprocess\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x0e\n" +

@@ -92,20 +92,24 @@ func (l *link) resendDigest(now naming.Instant) {
 // receiveDigest queues the peer's digest for the link's goroutine, which serves only the latest.
 func (l *link) receiveDigest(m *actorpb.Digest) {
 	l.mu.Lock()
+	if l.digest == nil { // or a series of late messages would defer it for ever
+		l.serveAt = naming.Instant(l.r.deferUntil.Load())
+	}
 	l.digest = m
 	l.mu.Unlock()
 	l.wake.Send()
 }
 
-// serveDigest responds to the queued digest. It returns false if there is none.
+// serveDigest responds to the queued digest. It returns false if none is due.
 func (l *link) serveDigest() bool {
 	l.mu.Lock()
 	m := l.digest
-	l.digest = nil
-	l.mu.Unlock()
-	if m == nil {
+	if m == nil || l.r.cfg.Clock.Now() < l.serveAt {
+		l.mu.Unlock()
 		return false
 	}
+	l.digest = nil
+	l.mu.Unlock()
 	if m.Id == l.served {
 		// A second response would be split differently, and the peer could mix the parts of both. This
 		// part follows the first one, and so shows the peer whether that was lost.

@@ -54,6 +54,7 @@ type link struct {
 	merged      pendingAck      // delayed acknowledgement for the peer
 	pull        pull            // this node's exchange with the peer
 	digest      *actorpb.Digest // the peer's digest that is still to be served, or nil
+	serveAt     naming.Instant  // not before this
 }
 
 // Limits on what is in flight to one node.
@@ -231,7 +232,8 @@ func (l *link) canSendLocked() bool {
 
 // message returns an empty message for a range of sequence numbers.
 func (l *link) message(from, to uint64) *actorpb.Changes {
-	return &actorpb.Changes{Process: l.r.process, From: from, To: to, Sure: l.sure(), Time: l.r.cfg.Time.Now()}
+	hold := int64(l.r.cfg.Clock.Now()) < l.r.holdUntil.Load()
+	return &actorpb.Changes{Process: l.r.process, From: from, To: to, Sure: l.sure(), Hold: hold, Time: l.r.cfg.Time.Now()}
 }
 
 // transmit sends a message with size bytes of changes, and starts the timeout for its acknowledgement.
@@ -327,7 +329,6 @@ func (l *link) receiveAck(m *actorpb.Merged) {
 // arriving is called while a message is arriving slowly, here or at the peer. Responses wait behind it,
 // and a resend would only lengthen that queue. It returns the process that the peer's last changes came from.
 func (l *link) arriving(now naming.Instant) (process uint64) {
-	l.r.cfg.Views.HoldTombstones()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.unackedSince != 0 && !l.reported.Load() { // only an acknowledgement ends that
@@ -337,6 +338,10 @@ func (l *link) arriving(now naming.Instant) (process uint64) {
 		l.pull.page = minWindow
 	}
 	l.transfer.extend(now)
+	if now.Since(l.transfer.began) > longTransfer {
+		l.r.cfg.Views.HoldTombstones()
+		l.r.holdUntil.Store(int64(now.Add(timeouts.MaxPause)))
+	}
 	l.pull.received = now
 	l.pull.slack = timeouts.Request // a full link loses packets, and retransmits them late
 	return l.peerProcess

@@ -88,6 +88,9 @@ func (t *transfer) running(now naming.Instant, d time.Duration) bool {
 // partition, when what it says is long over.
 const maxTransit = timeouts.Request
 
+// longTransfer may outlast the tombstones that supersede what it carries, so all nodes hold theirs.
+const longTransfer = naming.DefaultDeleteTimeout
+
 // admit reports whether a late message is accepted. The transfer's time does not count, and the
 // transfer lasts until the messages that have queued up behind it are through.
 func (t *transfer) admit(now naming.Instant, age time.Duration) bool {

@@ -80,6 +80,50 @@ func TestQueueBehindATransfer(t *testing.T) {
 	})
 }
 
+func TestLongTransferHoldsTombstonesEverywhere(t *testing.T) {
+	for transfer, want := range map[time.Duration]bool{longTransfer / 2: false, 2 * longTransfer: true} {
+		synctest.Test(t, func(t *testing.T) {
+			n := connect(t, 0, "a", "b", "c")
+			a := n.nodes["a"]
+			time.Sleep(2 * timeouts.HandoverGrace)
+			key, end := a.owned(), time.Now().Add(3*naming.DefaultDeleteTimeout)
+			tombstone := a.publish(key, 1, naming.Expired, nil)
+			transferFor(a.link("b"), transfer)
+			time.Sleep(time.Until(end))
+			for id, d := range n.nodes {
+				d.views.Prune(0)
+				if _, kept := d.views.Lookup(key, tombstone.Addr); kept != want {
+					t.Errorf("after a transfer of %v, %s has the tombstone: %t", transfer, id, kept)
+				}
+			}
+		})
+	}
+}
+
+// Late messages defer the response to a digest, but a series of them does not prevent it.
+func TestDigestBehindLateMessages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := connect(t, 0, "a", "b")
+		a, b := n.nodes["a"], n.nodes["b"]
+		transferFor(a.link("b"), 3*maxDelay)
+		service := actorpb.EncodeService(b.owned(), nil, b.cfg.Clock.Now())
+		lateFor := func(d time.Duration) {
+			for range d / time.Second {
+				a.Receive("b", &actorpb.Changes{From: 1, Services: [][]byte{service}, Time: a.time.Now() - uint64(2*maxDelay)})
+				time.Sleep(time.Second)
+			}
+		}
+		lateFor(time.Second)
+		b.Exchange()
+		if lateFor(time.Second); b.SyncedWith("a") {
+			t.Error("a has responded at once")
+		}
+		if lateFor(4 * timeouts.Request); !b.SyncedWith("a") {
+			t.Error("a has not responded")
+		}
+	})
+}
+
 func TestResponseLostDuringATransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")

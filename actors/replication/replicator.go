@@ -62,7 +62,8 @@ type Replicator struct {
 	ids         atomic.Uint64
 	graceUntil  atomic.Int64 // naming.Instant until which heartbeat timeouts are suspended
 	recompareAt atomic.Int64 // when to run anti-entropy with all peers, or 0
-	muteUntil   atomic.Int64 // naming.Instant until which digests get no response
+	deferUntil  atomic.Int64 // naming.Instant before which no new digest is served
+	holdUntil   atomic.Int64 // naming.Instant until which peers are asked to hold their tombstones
 
 	mu          sync.Mutex
 	links       map[string]*link // by node
@@ -316,9 +317,6 @@ func (r *Replicator) outdated(l *link, age time.Duration) bool {
 	return !l.transfer.admit(r.cfg.Clock.Now(), age)
 }
 
-// muted reports whether this node has just merged a message that was long in transit.
-func (r *Replicator) muted() bool { return int64(r.cfg.Clock.Now()) < r.muteUntil.Load() }
-
 func (r *Replicator) link(id string) *link {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -338,12 +336,15 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 	if age > maxDelay {
 		// The peer has skipped the changes after it. Pull those first: a response to a digest could
 		// fill the uplink with instances that are long removed.
-		r.muteUntil.Store(int64(r.cfg.Clock.Now().Add(timeouts.Request)))
+		r.deferUntil.Store(int64(r.cfg.Clock.Now().Add(timeouts.Request)))
 		defer l.exchangeSoon()
 	}
 	switch m := message.(type) {
 	case *actorpb.Changes:
 		r.cfg.Time.Observe(m.Time)
+		if m.Hold {
+			r.cfg.Views.HoldTombstones()
+		}
 		newer := r.merge(from, m.Services, m.Sure, false)
 		if l != nil {
 			l.acknowledge(m, newer)
@@ -361,7 +362,7 @@ func (r *Replicator) Receive(from string, message proto.Message) {
 		}
 	case *actorpb.Digest:
 		r.cfg.Time.Observe(m.Time)
-		if l != nil && !r.stale() && !r.muted() { // otherwise the peer retries: without a link it would miss later changes
+		if l != nil && !r.stale() { // otherwise the peer retries: without a link it would miss later changes
 			l.receiveDigest(m)
 		}
 	case *actorpb.Known:

@@ -194,8 +194,12 @@ func TestLatePublicationStaysWithdrawn(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		conn.Close()
 		w.within(r.transferLimit(), "the publication arrives", func() bool { return lists("c") })
-		w.within(timeouts.Request, "its withdrawal follows", func() bool { return !lists("c") })
-		w.holds(r.transferLimit(), "it stays withdrawn", func() bool { return !slices.ContainsFunc(fiveNodes, lists) })
+		arrived := time.Now()
+		w.holds(r.transferLimit(), "it is withdrawn, and stays so", func() bool {
+			return !slices.ContainsFunc(fiveNodes, func(name string) bool {
+				return lists(name) && (name != "c" || time.Since(arrived) > timeouts.Request)
+			})
+		})
 	})
 }
 
