@@ -29,6 +29,7 @@ type observed struct {
 	subscription // zero for a query
 	at           time.Time
 	wrong        []mismatch
+	nacos1       bool // see [fromNacos1]
 }
 
 type subscription struct {
@@ -76,23 +77,34 @@ type damage struct {
 	pause                 span // in which no node responded
 	longestOutage         time.Duration
 	waits                 map[string]time.Duration
-	queries, wrongQueries int
-	wrongSubscriptions    int
+	queries               int
+	wrong, wrongByNacos1  wrongLists
 	wrongFor              time.Duration // from the end of the pause
 	writes, lost          int
 	missed, missedAndLost int // changes of the last moments, which the other counts leave out
 }
 
+// wrongLists counts those that got a wrong list.
+type wrongLists struct{ queries, subscriptions int }
+
+func (w wrongLists) String() string {
+	return fmt.Sprintf("%d queries and %d subscriptions", w.queries, w.subscriptions)
+}
+
 func (d *damage) String() string {
-	return fmt.Sprintf("%s: pause %.1f s, on one node %.1f s; wrong lists: %d of %d queries and %d subscriptions, until %.1f s after the pause; "+
+	return fmt.Sprintf("%s: pause %.1f s, on one node %.1f s; %d queries; wrong lists: %v, and from Nacos 1.x %v, until %.1f s after the pause; "+
 		"%d writes, %d lost; changes of the last %v: %d missed, of which %d lost; longest waits: %v",
-		d.phase, d.pause.length().Seconds(), d.longestOutage.Seconds(), d.wrongQueries, d.queries, d.wrongSubscriptions, d.wrongFor.Seconds(),
+		d.phase, d.pause.length().Seconds(), d.longestOutage.Seconds(), d.queries, d.wrong, d.wrongByNacos1, d.wrongFor.Seconds(),
 		d.writes, d.lost, lastMoments, d.missed, d.missedAndLost, d.waits)
 }
 
-func (d *damage) check(t *testing.T) {
-	if d.wrongQueries+d.wrongSubscriptions > 0 {
-		t.Errorf("%d queries and %d subscriptions got a wrong list", d.wrongQueries, d.wrongSubscriptions)
+// check allows Nacos 1.x the wrong lists that it serves when it is undisturbed.
+func (d *damage) check(t *testing.T, undisturbed wrongLists) {
+	if d.wrong != (wrongLists{}) {
+		t.Errorf("%v got a wrong list", d.wrong)
+	}
+	if got := d.wrongByNacos1.subscriptions; got > undisturbed.subscriptions {
+		t.Errorf("%d subscriptions got a wrong list from Nacos, and %d when it was undisturbed", got, undisturbed.subscriptions)
 	}
 	if d.lost > 0 {
 		t.Errorf("%d writes are lost", d.lost)
@@ -143,28 +155,49 @@ func (d *damage) addOutage(outage span) {
 
 // countLists returns the mismatches that it has counted. A subscriber's list is wrong until it gets the next.
 func (d *damage) countLists(lists []observed, excuse func(mismatch) bool) (all []mismatch) {
-	stillWrong := map[subscription]bool{}
+	type served struct {
+		subscription
+		nacos1 bool
+	}
+	stillWrong, counted := map[subscription]bool{}, map[served]bool{}
 	for _, o := range lists {
 		mismatches := slices.DeleteFunc(slices.Clone(o.wrong), excuse)
 		all = append(all, mismatches...)
 		wrong := len(mismatches) > 0
-		if o.subscriber == nil {
-			d.queries++
-		}
-		if !wrong && !stillWrong[o.subscription] {
-			continue
-		}
-		if d.longestOutage > 0 {
+		if d.longestOutage > 0 && (wrong || stillWrong[o.subscription]) {
 			d.wrongFor = max(d.wrongFor, o.at.Sub(d.pause.to))
 		}
+		count := &d.wrong
+		if o.nacos1 {
+			count = &d.wrongByNacos1
+		}
 		if o.subscriber == nil {
-			d.wrongQueries++
-		} else {
-			stillWrong[o.subscription] = wrong
+			d.queries++
+			if wrong {
+				count.queries++
+			}
+			continue
+		}
+		stillWrong[o.subscription] = wrong
+		if key := (served{o.subscription, o.nacos1}); wrong && !counted[key] {
+			counted[key] = true
+			count.subscriptions++
 		}
 	}
-	d.wrongSubscriptions = len(stillWrong)
 	return all
+}
+
+// expectNactorLast fails if the last query or push is attributed to Nacos 1.x, which would excuse Nactor's errors.
+func (j *journal) expectNactorLast(t *testing.T) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	nacos1 := map[*subscriber]bool{}
+	for _, o := range j.lists {
+		nacos1[o.subscriber] = o.nacos1
+	}
+	if slices.Contains(slices.Collect(maps.Values(nacos1)), true) {
+		t.Error("a list from Nactor looks like one from Nacos 1.x")
+	}
 }
 
 // logExamples logs the first and the last of the mismatches that are alike.

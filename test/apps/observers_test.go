@@ -48,18 +48,21 @@ func stateIn(list []clienttest.Host, ip string) string {
 	return strings.Join(state, ", ")
 }
 
-// query returns what is wrong in a node's list.
-func (f *fleet) query(addr string, s *service) ([]mismatch, error) {
+// fromNacos1 reports whether Nacos 1.x has served a list. Later versions and Nactor add a field.
+func fromNacos1(list string) bool { return list != "" && !strings.Contains(list, `"allIPs"`) }
+
+// query compares a node's list with the writes.
+func (f *fleet) query(addr string, s *service) (observed, error) {
 	began := time.Now()
 	body, err := f.servers.requestAt(addr, "GET", "/ns/instance/list", url.Values{"serviceName": {s.name}})
 	if err != nil {
-		return nil, err
+		return observed{}, err
 	}
 	var list struct{ Hosts []clienttest.Host }
 	if err := json.Unmarshal([]byte(body), &list); err != nil {
-		return nil, err
+		return observed{}, err
 	}
-	return s.compare(addr, list.Hosts, began), nil
+	return observed{at: time.Now(), wrong: s.compare(addr, list.Hosts, began), nacos1: fromNacos1(body)}, nil
 }
 
 // poll queries random services on a node, and records its outages.
@@ -67,7 +70,7 @@ func (f *fleet) poll(ctx context.Context, addr string) {
 	lastResponse := time.Now()
 	successes := firstQueries // since the last failure
 	for ctx.Err() == nil {
-		wrong, err := f.query(addr, f.services[rand.IntN(len(f.services))])
+		list, err := f.query(addr, f.services[rand.IntN(len(f.services))])
 		if err != nil {
 			successes = 0
 			sleep(ctx, pollInterval)
@@ -77,7 +80,7 @@ func (f *fleet) poll(ctx context.Context, addr string) {
 			f.journal.addOutage(addr, span{lastResponse, time.Now()})
 		}
 		lastResponse = time.Now()
-		f.journal.addList(observed{at: lastResponse, wrong: wrong})
+		f.journal.addList(list)
 		successes++
 		if successes > firstQueries {
 			sleep(ctx, pollInterval)
@@ -134,7 +137,7 @@ func (f *fleet) receive(ctx context.Context, sub *subscriber) {
 		case p := <-sub.Pushes:
 			s := f.services[slices.IndexFunc(f.services, func(s *service) bool { return s.name == p.Service })]
 			sub.store(s, p.Hosts)
-			f.journal.addList(observed{subscription{sub, s}, p.At, s.compare(sub.SDK.Name, p.Hosts, p.At)})
+			f.journal.addList(observed{subscription{sub, s}, p.At, s.compare(sub.SDK.Name, p.Hosts, p.At), fromNacos1(p.Raw)})
 		}
 	}
 }
@@ -154,8 +157,8 @@ func (f *fleet) audit(t *testing.T) (lost []mismatch) {
 	}
 	for _, s := range f.services {
 		proctest.Eventually(t, proctest.Timeout, "a node lists "+s.name, func() error {
-			wrong, err := f.query(f.anyNode(), s)
-			lost = append(lost, wrong...)
+			list, err := f.query(f.anyNode(), s)
+			lost = append(lost, list.wrong...)
 			return err
 		})
 	}

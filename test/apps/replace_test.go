@@ -54,7 +54,11 @@ func TestReplace(t *testing.T) {
 	if nacosclient.HasStaleReplicas(m.version) {
 		m.avoidStaleReplicas(t)
 	}
+	if m.is1x {
+		m.measureBaseline()
+	}
 	m.phase("replace", m.replace, true)
+	m.fleet.journal.expectNactorLast(t)
 	for range *roundsFlag {
 		m.phase("return", m.rollBack, true)
 		m.phase("replace-again", m.replace, true)
@@ -68,8 +72,12 @@ func TestReplace(t *testing.T) {
 // TestNacosBaseline measures what the same clients see of Nacos without Nactor.
 func TestNacosBaseline(t *testing.T) {
 	m := newMigration(t)
-	m.phase("steady", func(*testing.T) { time.Sleep(steadyTime) }, false)
+	m.measureBaseline()
 	m.phase("rolling-restart", m.restartNacos, false)
+}
+
+func (m *migration) measureBaseline() {
+	m.undisturbed = m.phase("steady", func(*testing.T) { time.Sleep(steadyTime) }, false)
 }
 
 // migration is a Nacos cluster with a database and authentication, under applications and a fleet.
@@ -81,6 +89,8 @@ type migration struct {
 	homes   []*javatest.Node
 	is1x    bool // it is replaced node by node, and serves no gRPC clients
 	aborted bool // a phase did not reach its end, so the next cannot begin
+
+	undisturbed wrongLists // served by Nacos 1.x
 }
 
 func requireNacos(t *testing.T) {
@@ -203,9 +213,9 @@ func awaitJSON(t *testing.T, s *servers, method, path string, params url.Values,
 }
 
 // phase runs an action as a subtest, and reports what clients saw. If it is seamless, they must see nothing wrong.
-func (m *migration) phase(name string, action func(*testing.T), seamless bool) {
+func (m *migration) phase(name string, action func(*testing.T), seamless bool) (byNacos1 wrongLists) {
 	if m.aborted {
-		return
+		return wrongLists{}
 	}
 	m.owner.Run(name, func(t *testing.T) {
 		m.aborted = true
@@ -225,11 +235,12 @@ func (m *migration) phase(name string, action func(*testing.T), seamless bool) {
 		m.awaitTraffic(t, proctest.Timeout)
 		t.Log(calls)
 		if seamless {
-			damage.check(t)
+			damage.check(t, m.undisturbed)
 			scene{serverFault: true}.check(t, calls)
 		}
-		m.aborted = false
+		m.aborted, byNacos1 = false, damage.wrongByNacos1
 	})
+	return byNacos1
 }
 
 func (m *migration) replace(t *testing.T) {

@@ -81,6 +81,7 @@ type Result struct {
 type Push struct {
 	Service string    `json:"service"`
 	Hosts   []Host    `json:"hosts"`
+	Raw     string    `json:"raw"`  // the server's JSON, if a Java client 1.x still has it
 	Content string    `json:"text"` // config content
 	At      time.Time `json:"-"`
 }

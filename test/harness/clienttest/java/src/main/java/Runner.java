@@ -6,6 +6,7 @@ import com.alibaba.nacos.api.naming.NamingService;
 import com.alibaba.nacos.api.naming.listener.EventListener;
 import com.alibaba.nacos.api.naming.listener.NamingEvent;
 import com.alibaba.nacos.api.naming.pojo.Instance;
+import com.alibaba.nacos.api.naming.pojo.ServiceInfo;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -18,6 +19,7 @@ import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.net.URL;
@@ -182,7 +184,9 @@ public class Runner {
                     ObjectNode push = JSON.createObjectNode();
                     push.put("event", "push").put("client", name).put("service", service).put("group", group);
                     push.put("at", System.currentTimeMillis());
-                    push.set("hosts", hosts(((NamingEvent) event).getInstances()));
+                    List<Instance> instances = ((NamingEvent) event).getInstances();
+                    push.set("hosts", hosts(instances));
+                    push.put("raw", rawList(client, group + "@@" + service, instances));
                     say(push);
                 };
                 LISTENERS.put(key, listener);
@@ -300,5 +304,20 @@ public class Runner {
             h.set("metadata", JSON.valueToTree(i.getMetadata()));
         }
         return out;
+    }
+
+    /** Returns the server's JSON from which a 1.x client has these instances, or "" if it no longer has that. */
+    private static String rawList(NamingService client, String key, List<Instance> instances) {
+        try {
+            Field field = client.getClass().getDeclaredField("hostReactor");
+            field.setAccessible(true);
+            Object reactor = field.get(client);
+            ServiceInfo list = (ServiceInfo) ((Map<?, ?>) reactor.getClass().getMethod("getServiceInfoMap").invoke(reactor)).get(key);
+            List<Instance> cached = list == null ? null : list.getHosts();
+            boolean same = instances.equals(cached) && (cached.isEmpty() || cached.get(0) == instances.get(0));
+            return same ? list.getJsonFromServer() : "";
+        } catch (ReflectiveOperationException laterClient) {
+            return "";
+        }
     }
 }
