@@ -112,7 +112,7 @@ func (d *damage) check(t *testing.T, undisturbed wrongLists) {
 }
 
 // assess sums up a phase that ended with the given audit. copied says that the new servers started from a copy.
-func (j *journal) assess(t *testing.T, nodes int, audit []mismatch, copied bool) *damage {
+func (j *journal) assess(t *testing.T, nodes int, audit []mismatch, copied bool, redone redos) *damage {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	d := &damage{phase: t.Name(), writes: j.writes, waits: maps.Clone(j.waits)}
@@ -123,8 +123,12 @@ func (j *journal) assess(t *testing.T, nodes int, audit []mismatch, copied bool)
 	if len(j.outages) < nodes { // one of them always responded
 		d.pause.from = d.pause.to
 	}
-	missed := map[*entry]mismatch{}
+	missed, undone := map[*entry]mismatch{}, map[*entry]mismatch{}
 	excuse := func(m mismatch) bool {
+		if redone.explains(m) {
+			undone[m.entry] = m
+			return true
+		}
 		justBefore := m.want.acked.After(d.pause.from.Add(-lastMoments)) && m.want.acked.Before(d.pause.to)
 		excused := copied && justBefore && m.entry.kind != config
 		if excused {
@@ -136,9 +140,10 @@ func (j *journal) assess(t *testing.T, nodes int, audit []mismatch, copied bool)
 	lost := slices.DeleteFunc(slices.Clone(audit), excuse)
 	logExamples(t, "lost", lost)
 	logExamples(t, "missed", slices.Collect(maps.Values(missed)))
+	logExamples(t, "registered again by its client", slices.Collect(maps.Values(undone)))
 	d.lost = len(lost)
 	d.missed = len(missed)
-	d.missedAndLost = len(audit) - len(lost)
+	d.missedAndLost = len(slices.DeleteFunc(audit, redone.explains)) - len(lost)
 	return d
 }
 

@@ -1,0 +1,58 @@
+//go:build full && linux
+
+package apps
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"nactor/test/harness/javatest"
+)
+
+// The Java client 1.4 registers an instance again if a heartbeat crosses its deregistration. A registry
+// has to list it then, so the test takes such writes from Java's access logs.
+
+// redoTime is how long after a deregistration its last heartbeat may be in flight.
+const redoTime = 10 * time.Second
+
+var registrationLine = regexp.MustCompile(`\[(.+)\] "POST /nacos/v1/ns/instance\?\S*\bip=([\d.]+)\S* HTTP/1.1" 200 .* Nacos-Java-Client:v1\.`)
+
+// redos holds the times at which 1.x clients have registered each IP address.
+type redos map[string][]time.Time
+
+func readRedos(t *testing.T, nodes []*javatest.Node) redos {
+	all := redos{}
+	for _, n := range nodes {
+		logs, err := filepath.Glob(filepath.Join(n.Home, "logs", "access_log.*"))
+		must(t, err)
+		for _, path := range logs {
+			text, err := os.ReadFile(path)
+			must(t, err)
+			for _, m := range registrationLine.FindAllStringSubmatch(string(text), -1) {
+				at, err := time.Parse("02/Jan/2006:15:04:05 -0700", m[1])
+				must(t, err)
+				all[m[2]] = append(all[m[2]], at)
+			}
+		}
+	}
+	return all
+}
+
+// explains reports whether the client has undone the deregistration that m contradicts. Each changing
+// instance of that client has an address of its own.
+func (r redos) explains(m mismatch) bool {
+	if m.entry.kind != oldRegistration || m.want.state != unlisted {
+		return false
+	}
+	ip, _, _ := strings.Cut(m.entry.name, " ")
+	for _, at := range r[ip] {
+		if !at.Before(m.want.acked.Truncate(time.Second)) && at.Before(m.want.acked.Add(redoTime)) {
+			return true
+		}
+	}
+	return false
+}
