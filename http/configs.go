@@ -198,12 +198,8 @@ func (r *request) getConfig() error {
 		r.setHeader(tagHeader, url.QueryEscape(tag))
 	}
 	if r.enveloped {
-		if len(c.Content) > maxPooledBody {
-			if err := r.reserveMemory(2 * int64(len(c.Content))); err != nil {
-				return err
-			}
-		}
-		r.text(c.Content)
+		r.text("")
+		r.insertText("data", c.Content)
 		return nil
 	}
 	// Keep a browser from running the content as a page of this server, where the user may be

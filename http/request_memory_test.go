@@ -127,7 +127,6 @@ func TestLargeResponsesAreReserved(t *testing.T) {
 	const query = "dataId=large&group=G&groupName=G"
 	for _, target := range []string{
 		"/v1/cs/configs?show=all&" + query,
-		"/v3/client/cs/config?" + query,
 		fmt.Sprint("/v1/cs/history?nid=", history[0].ID, "&", query),
 	} {
 		awaitReserved(t, memory, false)
@@ -140,6 +139,27 @@ func TestLargeResponsesAreReserved(t *testing.T) {
 			t.Errorf("%s with an exhausted budget: status %d, want 503", target, a.code)
 		}
 		memory.Release(memory.Budget())
+	}
+}
+
+// An application's read takes nothing from the budget, so that an import cannot fail it.
+func TestLargeConfigNeedsNoReservation(t *testing.T) {
+	r, memory, _ := smallNode(t)
+	content := strings.Repeat("<\"配置\n😀", 100_000)
+	r.putConfig(configs.Name{Key: configs.NewKey("", "G", "large")}, content)
+	awaitReserved(t, memory, false)
+	memory.TryAcquire(memory.Budget())
+	defer memory.Release(memory.Budget())
+	var v2 struct{ Data string }
+	var v3 struct{ Data struct{ Content string } }
+	for path, response := range map[string]any{"/v2/cs/config": &v2, "/v3/client/cs/config": &v3} {
+		a := r.send(get, path+"?dataId=large&group=G&groupName=G", "")
+		if err := json.Unmarshal([]byte(a.body), response); err != nil || a.code != 200 {
+			t.Errorf("%s: %v in %.200v", path, err, a)
+		}
+	}
+	if v2.Data != content || v3.Data.Content != content {
+		t.Errorf("got %d and %d bytes, which are not the %d of the config", len(v2.Data), len(v3.Data.Content), len(content))
 	}
 }
 

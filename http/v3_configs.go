@@ -29,13 +29,14 @@ func (r *request) getConfigV3() error {
 	if c == nil {
 		return r.respondCode(codeResourceNotFound, codeMessages[codeResourceNotFound], nil)
 	}
-	if err := r.reserveText(c.Content); err != nil {
-		return err
-	}
-	return r.marshal(map[string]any{
-		"content": c.Content, "contentType": c.Type, "md5": c.MD5, "lastModified": c.Modified, "encryptedDataKey": c.EncryptedDataKey,
+	err = r.marshal(map[string]any{
+		"content": "", "contentType": c.Type, "md5": c.MD5, "lastModified": c.Modified, "encryptedDataKey": c.EncryptedDataKey,
 		"beta": c.Variant == configs.Beta, "tag": nil, "resultCode": 200, "errorCode": 0, "success": true, "message": nil, "requestId": nil,
 	})
+	if err == nil {
+		r.insertText("content", c.Content)
+	}
+	return err
 }
 
 // configSummaryV3 is a config in a list. The ID is a string, since some clients read no number.
