@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"nactor/internal/settings"
 	"nactor/internal/sys/files"
@@ -30,14 +31,17 @@ func tokenFiles() (paths []string) {
 	return paths
 }
 
-// readTokens takes a corrupt file for an empty one.
+// readTokens reads the file that was saved last, and takes a corrupt one for empty.
 func readTokens() (tokens map[string]string) {
+	var newest []byte
+	var saved time.Time
 	for _, path := range tokenFiles() {
-		if text, err := os.ReadFile(path); err == nil {
-			_ = json.Unmarshal(text, &tokens)
-			break
+		text, readErr := os.ReadFile(path)
+		if info, err := os.Stat(path); err == nil && readErr == nil && (saved.IsZero() || info.ModTime().After(saved)) {
+			newest, saved = text, info.ModTime()
 		}
 	}
+	_ = json.Unmarshal(newest, &tokens)
 	if tokens == nil {
 		tokens = map[string]string{}
 	}
