@@ -90,7 +90,7 @@ parse_options "$@" || { echo "Unknown parameter" >&2; usage >&2; exit 1; }
 shift "$parsed"
 if [ "${1:-}" = -- ]; then
     shift
-elif [ $# -gt 0 ]; then # units have such words, like "&", because Nacos ignores them
+elif [ $# -gt 0 ] && [ -d "$BASE_DIR/bin-java" ]; then # units have such words, like "&", because Nacos ignores them
     echo "WARNING: ignoring the arguments from \"$1\" on, which is not an option" >&2
     set --
 fi

@@ -341,6 +341,12 @@ func TestStartupOptionsFile(t *testing.T) {
 	}
 }
 
+// Only in the home of a replaced Nacos is such a word ignored, and with it the settings that follow.
+func TestStartupRejectsStrayWord(t *testing.T) {
+	h := newScriptHome(t)
+	h.run("sh", h.dir, "bin/startup.sh", "-m", "standalone", "server", "--set", "server.port=0").want(t, 2)
+}
+
 // test/boot has the cases in which systemd responds.
 func TestStartupTimeoutUnderUnit(t *testing.T) {
 	const lacksPeers = "the store has no leader: waiting for a majority of its members"

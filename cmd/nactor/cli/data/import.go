@@ -53,7 +53,7 @@ Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 				return exit.With(exit.Usage, errors.New("--from is required: the address of the source server, such as http://old-nacos:8848"))
 			}
 			if err := checkNoFile(from); err != nil {
-				return exit.With(exit.Usage, err)
+				return err
 			}
 			token := cli.SourceEnv.Tokens(from) // the destination's credentials never go to the source
 			src := cli.NewClientWith(from, api.Options{RetryTimeout: retryTimeout, GRPCTLS: grpcTLS, Token: token})

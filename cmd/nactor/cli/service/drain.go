@@ -46,7 +46,7 @@ With --keep, the drain lasts that long even while the instances are gone, as in 
 reboot. Whatever registers at their addresses meanwhile is offline too. Running
 instances stay offline after that time, until undrain. Run it again to set a new time.
 It exits with 8 in 1.x mode, and while a member runs an older release. A rollback to
-either, or to Java, makes it an ordinary drain.
+either or to Java makes it an ordinary drain, as does an older node that was down and returns.
 
 Drain one host at a time. Two drains at once can take the last instances of a
 service offline, which is noticed only afterwards: exit code 1, and nothing is undone.
