@@ -99,7 +99,7 @@ lint: vet ## lint Go, the manual, shell scripts, workflows and the console's Jav
 	go tool staticcheck -tags full,$(TAGS) ./...
 	$(GOTEST) -tags ci,$(TAGS) -count=1 ./docs ./test
 	for module in test/harness/clienttest/go*/; do go vet -C "$$module" ./...; done
-	shellcheck bin/*.sh deploy/packaging/*.sh deploy/packaging/files/*.sh test/deploy/*.sh test/boot/*.sh test/boot/testdata/*.sh .ci/*
+	shellcheck bin/*.sh deploy/*/*.sh deploy/packaging/files/*.sh test/deploy/*.sh test/boot/*.sh test/boot/testdata/*.sh .ci/*
 	go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12 .github/workflows/*.yaml
 	@mkdir -p target/.lint && cp http/console/lint/* target/.lint
 	@npm ci --prefix target/.lint --ignore-scripts --no-audit --no-fund --silent
@@ -269,7 +269,7 @@ packages: linux ## build a deb and an rpm for this machine's architecture in tar
 packages-try: packages ## test installing, starting, upgrading and removing the deb in a namespace (needs root)
 	deploy/packaging/try-deb.sh
 
-DEPLOY ?= alerts logrotate nginx checklist systemd container kubernetes wine
+DEPLOY ?= alerts logrotate nginx checklist systemd container kubernetes kubelet wine
 .PHONY: deploy
 deploy: packages ## run the files in deploy/ and bin/ with nginx, systemd, Podman, Wine and others (needs root)
 	@status=0; for name in $(DEPLOY); do echo "-- $$name"; test/deploy/$$name.sh || status=1; done; exit $$status

@@ -132,6 +132,15 @@ func TestStartupErrors(t *testing.T) {
 	}
 }
 
+func TestPodOfNacosNamesTheGuide(t *testing.T) {
+	t.Setenv("KUBERNETES_SERVICE_HOST", "127.0.0.1")
+	t.Setenv("NACOS_APPLICATION_PORT", "8848")
+	code, _, stderr := runCLI("server", "-m", "cluster", "-p", "embedded", "--home", t.TempDir())
+	if code != exit.Usage || !strings.Contains(stderr, "docs/kubernetes-migration.md") {
+		t.Errorf("exit %d, %s", code, stderr)
+	}
+}
+
 func TestHelpBeginsWithCommands(t *testing.T) {
 	_, stdout, _ := runCLI("--help")
 	before, _, _ := strings.Cut(stdout, "Server Commands:")

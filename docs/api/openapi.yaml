@@ -9292,6 +9292,7 @@ components:
         user: {type: string, description: User name for the remote server.}
         password: {type: string}
         grpcTls: {type: boolean, description: Whether the remote gRPC port requires TLS.}
+        mergePersistent: {type: boolean, description: Syncs persistent instances like configs.}
         namespaces: {type: array, items: {type: string}, description: Limits the bridge to these; `*` is a wildcard.}
         groups: {type: array, items: {type: string}}
         services: {type: array, items: {type: string}}
@@ -9324,6 +9325,7 @@ components:
             additionalProperties: false
         note: {type: string}
         synced: {type: boolean, description: Whether the bridge is meant to keep it the same.}
+        changed: {type: string, enum: [local, remote], description: The side whose change the bridge is going to copy.}
       required: [kind, name, state, synced]
       additionalProperties: false
     BridgePreview:
@@ -9367,6 +9369,7 @@ components:
         namespaces: {type: array, items: {type: string}}
         groups: {type: array, items: {type: string}}
         services: {type: array, items: {type: string}}
+        mergePersistent: {type: boolean}
         leader: {type: string, description: 'Address of the bridge leader, which has the full status. Omitted if it is this node.'}
         version: {type: string, description: Version that the remote server reports.}
         problem: {type: string, description: Why the two sides are out of sync. Omitted if they are in sync.}

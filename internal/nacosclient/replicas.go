@@ -110,6 +110,13 @@ func repairClient(ctx context.Context, nodes map[string]distroNode, id string, r
 	return repaired, nil
 }
 
+// MemberAddress returns the address under which a node is in the member list.
+func (c *Client) MemberAddress(ctx context.Context) (string, error) {
+	var response struct{ Data struct{ Address string } }
+	err := c.getJSON(ctx, "/v1/core/cluster/self", nil, &response)
+	return response.Data.Address, err
+}
+
 // responsibleMember returns the node that gets the heartbeats of an ip:port.
 func (c *Client) responsibleMember(ctx context.Context, address string) (string, error) {
 	colon := strings.LastIndex(address, ":")

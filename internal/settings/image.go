@@ -135,9 +135,7 @@ func (c *Config) MembersAdvice() string {
 	if c.Raw.env["SERVICE_NAME"] == "" {
 		return "In a container, set NACOS_SERVERS or MODE=standalone"
 	}
-	return "Nacos's peer-finder plugin is not used. The StatefulSet needs podManagementPolicy: Parallel, and the variables POD_NAMESPACE, " +
-		"NACOS_REPLICAS (the number of pods) and NACTOR_CLUSTER_KEY (a secret of at least 16 characters). " +
-		"Then delete all pods at once, because the first start needs all of them"
+	return "Nacos's peer-finder plugin is not used. A new StatefulSet needs POD_NAMESPACE, NACOS_REPLICAS (the number of pods) and NACTOR_CLUSTER_KEY"
 }
 
 // clusterVariable reports whether name is an image variable that configures a cluster.

@@ -52,6 +52,16 @@ func TestStandalone(t *testing.T) {
 	expect(t, statefulSet, map[string]string{"spec.replicas": "1"})
 }
 
+func TestAliases(t *testing.T) {
+	all := render(t, "nactor", "aliases.pods.nacos-0=10.96.0.5",
+		"aliases.services.nacos-cs.spec.ports[0].port=80,aliases.services.nacos-cs.spec.selector.app=nacos",
+		"aliases.services.nacos-hs.spec.ports[0].port=8848,aliases.services.nacos-hs.spec.clusterIP=None")
+	keep := "map[helm.sh/resource-policy:keep]"
+	expect(t, all["Service nacos-cs"], map[string]string{"spec.selector.app": "nactor", "spec.ports.0.port": "80", "metadata.annotations": keep})
+	expect(t, all["Service nacos-hs"], map[string]string{"spec.selector": "<nil>", "metadata.annotations": keep})
+	expect(t, all["Endpoints nacos-hs"], map[string]string{"subsets.0.addresses": "[map[hostname:nacos-0 ip:10.96.0.5]]", "metadata.annotations": keep})
+}
+
 func TestCluster(t *testing.T) {
 	all := render(t, "a", "replicas=2,clusterKey.existingSecret=keys,clusterKey.key=nodes")
 	variables := environ(t, all["StatefulSet a-nactor"], secrets)

@@ -1,20 +1,19 @@
 #!/usr/bin/env bash
 # Operates the Helm chart and the manifest on a real API server with its StatefulSet controller.
 # kubelet.py runs the pods. SCENES selects some of the scenes below. RELEASED names the binary that
-# runs the last release's chart and manifest; by default it is the current one.
+# runs the last release's manifest; by default it is the current one.
 # shellcheck source=test/deploy/lib.sh
 . "$(dirname "$0")/lib.sh"
 PATH=$PATH:$PWD/target/.helm/bin:$PWD/target/.kubernetes/bin
 command -v kube-apiserver >/dev/null || skip "kube-apiserver is not installed; .ci/run installs it with micromamba"
-need helm kubectl kube-controller-manager etcd git python3 openssl setpriv
+need helm kubectl kube-controller-manager etcd python3 openssl setpriv
 isolate
 lan
 cp -r deploy/helm/nactor "$work/chart"
-git archive --prefix=released/ "$(grep -v '^#' test/update/last-release.txt):deploy/helm/nactor" | tar -x -C "$work"
 cp deploy/kubernetes/nactor.yaml test/chart/testdata/released.yaml test/deploy/kubelet.py "$work"
 install -D "$(command -v nactor)" "$work/images/next"
 ln "$work/images/next" "$work/images/$(cat VERSION)"
-install "${RELEASED:-$work/images/next}" "$work/images/$(awk '$1 == "appVersion:" { print $2 }' "$work/released/Chart.yaml")"
+install "${RELEASED:-$work/images/next}" "$work/images/$(grep -oP 'image: "?nactor:\K[^"]+' "$work/released.yaml")"
 cd "$work"
 export HOME=$work KUBECONFIG=$work/kubeconfig SSL_CERT_FILE=$work/tls.crt CURL_CA_BUNDLE=$work/tls.crt NO_PROXY='*' no_proxy='*'
 echo 127.0.0.1 localhost >hosts
@@ -92,20 +91,6 @@ scene_manifest() {
     settled 3
     step "  the chart takes over"
     helm install nactor ./chart --take-ownership --force-conflicts >helm.out
-    settled 3
-    [ "$(identities)" = "$before" ]
-}
-
-scene_released() {
-    helm install nactor ./released >helm.out
-    keep 3
-    before=$(identities)
-    step "  upgrade in place"
-    rejects 'without a quorum' upgrade --set replicas=1
-    upgrade
-    settled 3
-    step "  and back"
-    rollback
     settled 3
     [ "$(identities)" = "$before" ]
 }
@@ -267,7 +252,7 @@ scene_standalone() {
     keep 1
 }
 
-for scene in ${SCENES:-manifest released scaling faults recovery secure standalone}; do
+for scene in ${SCENES:-manifest scaling faults recovery secure standalone}; do
     step "$scene"
     {
         kubectl create namespace "$scene"

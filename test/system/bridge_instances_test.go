@@ -4,11 +4,14 @@ package system
 
 import (
 	"fmt"
+	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"nactor/internal/naming"
 	"nactor/test/harness/nacostest"
 	"nactor/test/harness/proctest"
 	"nactor/test/harness/tier"
@@ -161,5 +164,62 @@ func TestBridgeOfflineInstances(t *testing.T) {
 				return !strings.Contains(s.remote.Listed(bridged), app(1).IP)
 			})
 		})
+	}
+}
+
+// Whichever side a persistent instance is registered or deregistered on, both end up with the same ones.
+func TestBridgeMergesPersistentInstances(t *testing.T) {
+	t.Parallel()
+	s, _ := newBridgeTest(t, "2.5.1")
+	persistent := func(i int) nacostest.Instance {
+		in := app(i)
+		in.Ephemeral = false
+		return in
+	}
+	local := func(method string, i int) {
+		s.local.must(method, "/nacos/v1/ns/instance", params("", "serviceName", "s", "ip", app(i).IP, "port", "80", "ephemeral", "false", "metadata", "a=b"))
+	}
+	awaitBoth := func(want ...int) {
+		t.Helper()
+		proctest.Eventually(t, proctest.Timeout, fmt.Sprint("both sides to have ", want), func() error {
+			for i := 1; i <= 5; i++ {
+				in := s.remote.Persistent(bridged, app(i))
+				if (in != nil) != slices.Contains(want, i) || in != nil && in.Metadata[naming.MetaBridge] != "" {
+					return fmt.Errorf("the remote has %+v as instance %d", in, i)
+				}
+			}
+			return nil
+		})
+		s.awaitDifferences()
+	}
+	s.remote.RegisterPersistent(bridged, persistent(1))
+	s.run("import --only services --from "+s.remote.Addr, 0)
+	local("DELETE", 1) // before the bridge, so it does not count
+	local("POST", 2)
+	s.start("--merge-persistent")
+	awaitBoth(1, 2)
+	s.run("bridge start --to "+s.remote.Addr, 1, "stop it first")
+
+	s.remote.RegisterPersistent(bridged, persistent(3))
+	s.remote.DeregisterPersistent(bridged, persistent(2))
+	local("POST", 4)
+	local("DELETE", 1)
+	awaitBoth(3, 4)
+
+	// The remote accepts no more writes. What it still has must not come back.
+	s.remote.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		closed := r.URL.Path == "/nacos/v1/ns/instance"
+		if closed {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		return closed
+	})
+	local("DELETE", 3)
+	s.remote.RegisterPersistent(bridged, persistent(5))
+	s.awaitStatus("2 instances are registered here, 0 only on the remote server")
+	s.run("bridge verify --json", 6, `"changed": "local"`)
+	s.run("bridge stop", 0)
+	if got := strings.ReplaceAll(s.listLocal(), "-", ""); got != app(4).IP+":80 "+app(5).IP+":80" { // healthy or not
+		t.Errorf("the local server lists %q, want 4 and 5", got)
 	}
 }

@@ -86,13 +86,21 @@ belongs to another cluster. A healthy member keeps its data, so the flag can sta
 			stdout := logging.NewWriter(cmd.OutOrStdout()) // whatever reads it may stop doing so
 			defer stdout.Flush()
 			cmd.Root().SetErr(logging.NewWriter(cmd.ErrOrStderr()))
-			return runServer(cmd.Context(), program, o, replace, stdout, cmd.ErrOrStderr())
+			return withPodHint(runServer(cmd.Context(), program, o, replace, stdout, cmd.ErrOrStderr()))
 		},
 	}
 	f := c.Flags()
 	serverFlags(f, &o, &replace)
 	c.SetFlagErrorFunc(suggestSetting)
 	return c
+}
+
+// withPodHint adds advice for a pod of the nacos-k8s chart or manifests, whose image was changed to Nactor's.
+func withPodHint(err error) error {
+	if err == nil || os.Getenv("KUBERNETES_SERVICE_HOST") == "" || os.Getenv("NACOS_APPLICATION_PORT")+os.Getenv("NACOS_SERVER_PORT") == "" {
+		return err
+	}
+	return fmt.Errorf("%w\nIf this pod ran Nacos until now, restore its image, delete it, and follow docs/kubernetes-migration.md instead", err)
 }
 
 // suggestSetting explains an unknown flag that stands for a setting, such as --port or Spring's

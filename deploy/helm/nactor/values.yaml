@@ -40,6 +40,10 @@ persistence:
   size: 10Gi
   storageClass: "" # empty: the default class
 
+# The Services of a Nacos that this release has replaced, and the cluster IP for each of its pods'
+# names. The command remove writes them: see docs/kubernetes-migration.md.
+aliases: {}
+
 # For the Prometheus Operator. The job is called nactor, as deploy/monitoring/alerts.yaml expects.
 serviceMonitor:
   enabled: false

@@ -146,7 +146,8 @@ func loadBaseline(documents Documents, settings Settings) (*baseline, error) {
 		for _, o := range doc.Objects {
 			if doc.Bridge != settings.ID || !o.Early && !settings.selectsObject(o.subject, o.Part) {
 				o.Early, b.dirty[i] = true, true
-				if o.Copy { // copies have been withdrawn
+				// Copies have been withdrawn, and a merge begins with the instances of both sides.
+				if o.Copy || o.Kind == KindInstance && settings.MergePersistent {
 					continue
 				}
 			}

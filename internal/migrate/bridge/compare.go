@@ -206,6 +206,9 @@ type Difference struct {
 	Fields []FieldDifference `json:"fields,omitempty"`
 	Note   string            `json:"note,omitempty"` // why, and what to do
 	Synced bool              `json:"synced"`         // the bridge is meant to keep it the same
+	// Changed is the side whose change the bridge is going to copy: "local" or "remote". It is empty
+	// if there is nothing to copy, or something in each direction.
+	Changed string `json:"changed,omitempty"`
 }
 
 // FieldDifference has both values of a field. Content is represented by its MD5.
@@ -257,7 +260,11 @@ func (c *comparer) differences(objects []*object) (out []Difference) {
 				continue
 			}
 		}
-		if p := merge.Merge(c.baseline.get(o.subject, o.part).Base, o.State); d.Note == "" && p.Action == merge.Hold {
+		p := merge.Merge(c.baseline.get(o.subject, o.part).Base, o.State)
+		if d.Synced && d.Note == "" {
+			d.Changed = changedSide(p)
+		}
+		if d.Note == "" && p.Action == merge.Hold {
 			d.Note = o.holdNote
 			if p.Base.Early {
 				d.Note = "it seems to have been deleted on the other side while no bridge was running: " +
@@ -267,6 +274,17 @@ func (c *comparer) differences(objects []*object) (out []Difference) {
 		out = append(out, d)
 	}
 	return out
+}
+
+func changedSide(p merge.Plan) string {
+	pulls, pushes := p.Action == merge.DeleteLocal || len(p.Pull) > 0, p.Action == merge.DeleteRemote || len(p.Push) > 0
+	switch {
+	case pulls == pushes:
+		return ""
+	case pulls:
+		return "remote"
+	}
+	return "local"
 }
 
 func fieldDifferences(local, remote merge.Fields) (out []FieldDifference) {

@@ -130,7 +130,11 @@ func (c *comparer) inspectService(ctx context.Context, s subject) (objects []*ob
 			writer:   w,
 			holdNote: "it was deregistered on the remote server: deregister it here too, or register it again",
 		}
-		w.classify(o, base[part], doc.Imported[importedName(key, part)])
+		if c.settings.MergePersistent {
+			w.classifyMerged(o, base[part])
+		} else {
+			w.classify(o, base[part], doc.Imported[importedName(key, part)])
+		}
 		objects = append(objects, o)
 	}
 	return objects, nil
@@ -153,10 +157,7 @@ func (w *instanceWriter) classify(o *object, agreed entry, imported bool) {
 
 	switch {
 	case w.local != nil && w.remote != nil:
-		if w.local.Cluster != w.remote.Cluster {
-			o.Local["cluster"], o.Remote["cluster"] = w.local.Cluster, w.remote.Cluster
-			o.blocked = "it is in different clusters: deregister it on one side"
-		}
+		w.blockOtherCluster(o)
 
 	case w.local != nil: // only this cluster has it
 		if agreed.Fields == nil || claimed {
@@ -182,25 +183,34 @@ func (w *instanceWriter) classify(o *object, agreed entry, imported bool) {
 	}
 }
 
+// blockOtherCluster blocks an instance that the sides have in different clusters.
+func (w *instanceWriter) blockOtherCluster(o *object) {
+	if w.local.Cluster != w.remote.Cluster {
+		o.Local["cluster"], o.Remote["cluster"] = w.local.Cluster, w.remote.Cluster
+		o.blocked = "it is in different clusters: deregister it on one side"
+	}
+}
+
+func (w *instanceWriter) do(ctx context.Context, cmd naming.Command) error {
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
+	defer cancel()
+	_, err := w.cfg.Registry.Do(ctx, w.key, cmd)
+	return err
+}
+
 // An operator's override hides a registration, and outlives it. So both writers register first, and
 // add an override only if that has had no effect.
 
 func (w *instanceWriter) writeLocal(ctx context.Context, p merge.Plan) error {
-	do := func(cmd naming.Command) error {
-		ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
-		defer cancel()
-		_, err := w.cfg.Registry.Do(ctx, w.key, cmd)
-		return err
-	}
 	current := func() merge.Fields { return instanceFields(w.localInstances(w.key)[instancePart(w.local)]) }
 	if !maps.Equal(current(), instanceFields(w.local)) {
 		return errChanging
 	}
 	if p.Action == merge.DeleteLocal {
-		return do(naming.Deregister{Addr: w.local.Addr()})
+		return w.do(ctx, naming.Deregister{Addr: w.local.Addr()})
 	}
 	want := withInstanceFields(w.local, w.remote, p.Pull)
-	if err := do(naming.Register{Instance: new(*want)}); err != nil {
+	if err := w.do(ctx, naming.Register{Instance: new(*want)}); err != nil {
 		return err
 	}
 	hiddenByOverride := len(current().Differing(instanceFields(want))) > 0
@@ -208,7 +218,7 @@ func (w *instanceWriter) writeLocal(ctx context.Context, p merge.Plan) error {
 		return nil
 	}
 	override := naming.Override{Weight: want.Weight, Enabled: want.Enabled, Metadata: want.Metadata}
-	return do(naming.Update{Addr: want.Addr(), Override: override})
+	return w.do(ctx, naming.Update{Addr: want.Addr(), Override: override})
 }
 
 func (w *instanceWriter) writeRemote(ctx context.Context, p merge.Plan) error {
@@ -244,6 +254,10 @@ func (w *instanceWriter) writeRemote(ctx context.Context, p merge.Plan) error {
 func (y *syncer) trackInstance(o *object, e *entry) (useMerge bool) {
 	forget := func() { y.baseline.set(o.subject, o.part, entry{}) }
 
+	if w, merged := o.writer.(mergedWriter); merged {
+		w.track(e)
+		return true
+	}
 	w, synced := o.writer.(*instanceWriter)
 	if !synced { // it belongs to the remote, and the session mirrors it
 		forget()
@@ -294,12 +308,12 @@ func (w *instanceWriter) recordCopy(o *object, e *entry) {
 }
 
 // permits returns what the session may do with the records of a service's persistent instances, or
-// nil if that is not known yet.
+// nil if that is not known yet, or left to the merge.
 func (y *syncer) permits(key naming.Key) func(*naming.Instance) services.Permit {
 	y.mu.Lock()
 	c := y.loaded
 	y.mu.Unlock()
-	if c == nil {
+	if c == nil || c.settings.MergePersistent {
 		return nil
 	}
 	claims := sync.OnceValues(func() (map[string]int, error) { return c.claims(key) })

@@ -82,7 +82,7 @@ func (y *syncer) assessInstance(o *object) (tooEarly bool) {
 	if p.listed == nil || p.epoch != epoch {
 		*p = presence{epoch, time.Now(), map[string]bool{}, map[string]time.Time{}}
 	}
-	if o.Local == nil || o.Remote != nil || o.blocked != "" {
+	if o.Local == nil || o.Remote != nil || o.blocked != "" || o.Absence == merge.Lost {
 		delete(p.absent, o.name)
 		if o.Remote != nil {
 			p.listed[o.name] = true

@@ -201,6 +201,13 @@ func (s *session) remoteNamespaces() []string {
 	return slices.Collect(maps.Keys(s.namespaces))
 }
 
+// remoteServices returns the selected services that the remote has.
+func (s *session) remoteServices() []naming.Key {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Collect(maps.Keys(s.found))
+}
+
 // enqueueAll schedules all local services for syncing.
 func (s *session) enqueueAll() {
 	for key := range s.cfg.Views.Services("") {

@@ -106,6 +106,9 @@ func (s *session) notifySyncer(key naming.Key, svc *service, update *serviceUpda
 // none, and the remote no longer has the service, it stops watching it.
 func (s *session) mirror(ctx context.Context, key naming.Key, svc *service, view *naming.View) {
 	svc.rules.Offline = s.syncer.offline.remoteOffline(key)
+	if s.settings.MergePersistent {
+		svc.rules.Omit(s.syncer.merged(key, view))
+	}
 	plan := svc.rules.Step(s.cfg.Clock.Now(), view, s.mirrorClient)
 	svc.nextSync = plan.Next
 	if len(plan.Local) > 0 {

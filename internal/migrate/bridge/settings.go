@@ -21,6 +21,9 @@ type Settings struct {
 	Password string `json:"password,omitempty"`
 	GRPCTLS  bool   `json:"grpcTls,omitempty"` // the remote's gRPC port requires TLS
 
+	// MergePersistent syncs persistent instances as it does configs; see instances_merged.go.
+	MergePersistent bool `json:"mergePersistent,omitempty"`
+
 	// Patterns that select what to sync, with * as a wildcard. An empty list selects everything.
 	Namespaces []string `json:"namespaces,omitempty"`
 	Groups     []string `json:"groups,omitempty"`

@@ -22,6 +22,8 @@ type Status struct {
 	Groups     []string `json:"groups,omitempty"`
 	Services   []string `json:"services,omitempty"`
 
+	MergePersistent bool `json:"mergePersistent,omitempty"`
+
 	Leader  string `json:"leader,omitempty"`  // address of the leader; "" for this node
 	Version string `json:"version,omitempty"` // of the remote
 	Problem string `json:"problem,omitempty"` // why the sides are out of sync; "" if in sync
@@ -57,6 +59,8 @@ func (b *Bridge) Status(leader string) (Status, error) {
 		Groups:     settings.Groups,
 		Services:   settings.Services,
 		Leader:     leader,
+
+		MergePersistent: settings.MergePersistent,
 	}
 	if out.Conflicts, err = readConflicts(b.cfg.Documents, settings); err != nil {
 		return out, err
@@ -152,6 +156,9 @@ func (b *Bridge) parseSettings(body []byte) (settings Settings, err error) {
 	}
 	if !settings.On() {
 		return settings, errdefs.Invalid("the address of the remote server is missing")
+	}
+	if current, err := b.Settings(); err == nil && current.sameRemote(settings) && current.MergePersistent != settings.MergePersistent {
+		return settings, errdefs.Rejected("a running bridge cannot change whether it merges persistent instances: stop it first")
 	}
 	return b.withID(settings)
 }

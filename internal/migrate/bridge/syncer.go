@@ -249,8 +249,15 @@ func (y *syncer) hints() map[subject]any {
 	if len(y.settings.Services) == 0 {
 		hints[allNamespaces] = fmt.Sprint(y.listing.namespaces, y.cfg.Contents.Settings.Namespaces())
 	}
+	var remote []naming.Key
+	if y.settings.MergePersistent {
+		remote = y.session.remoteServices()
+	}
 	y.mu.Lock()
 	defer y.mu.Unlock()
+	for _, key := range remote {
+		hints[serviceSubject(key)] = 0
+	}
 	for s, n := range y.touches {
 		hints[s] = n
 	}
@@ -356,10 +363,11 @@ func (y *syncer) touch(key naming.Key) {
 }
 
 // tracks reports whether a service has local persistent instances, or had them at the last sync.
+// If they are merged, any service may have some on the remote.
 func (c *comparer) tracks(key naming.Key) bool {
 	view := c.cfg.Views.View(key)
 	hasLocal := view != nil && slices.ContainsFunc(view.Instances, func(in *naming.Instance) bool { return !in.Ephemeral })
-	return c.settings.selects(key) && (hasLocal || len(c.baseline.of(serviceSubject(key))) > 0)
+	return c.settings.selects(key) && (c.settings.MergePersistent || hasLocal || len(c.baseline.of(serviceSubject(key))) > 0)
 }
 
 // fillStatus adds the state of the sync to a status.

@@ -56,7 +56,11 @@ or roll back at any time. Run it again to change the options.
 
 If the remote server requires authentication, pass --user. The password is read from
 NACTOR_BRIDGE_PASSWORD, a prompt or stdin. This server stores it, because it has to
-log in again whenever its token expires.`,
+log in again whenever its token expires.
+
+With --merge-persistent, each server gets the other's persistent instances, and keeps
+them when the bridge stops. Any deregistration then applies to both, so use it only if
+applications move without a restart.`,
 		Example: `  # Show what would be synced
   nactor bridge start --to http://old-nacos:8848 --dry-run
 
@@ -91,6 +95,11 @@ log in again whenever its token expires.`,
 			if err := c.StartBridge(cmd.Context(), opts); err != nil {
 				return err
 			}
+			if opts.MergePersistent {
+				if err := checkMerges(cmd.Context(), c); err != nil {
+					return err
+				}
+			}
 			fmt.Fprintln(cmd.OutOrStdout(), "Bridge started. Check its progress with nactor bridge status")
 			reportUnsupported(cmd.Context(), cmd.OutOrStdout(), c, opts)
 			return nil
@@ -102,6 +111,7 @@ log in again whenever its token expires.`,
 	resolver.AddFlag(c)
 	f.BoolVar(&preview, "dry-run", false, "show what would be synced, without changing anything")
 	f.BoolVar(&preview, "preview", false, "same as --dry-run")
+	f.BoolVar(&opts.MergePersistent, "merge-persistent", false, "sync persistent instances like configs")
 	f.StringSliceVar(&opts.Namespaces, "namespaces", nil, "sync only these `namespaces`, by ID or name (comma-separated; * is a wildcard)")
 	f.StringSliceVar(&opts.Groups, "groups", nil, "sync only these `groups`")
 	f.StringSliceVar(&opts.Services, "services", nil, "sync only these `services`")

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 
@@ -21,6 +22,19 @@ func reportUnsupported(ctx context.Context, w io.Writer, c *admin.Client, opts b
 		return
 	}
 	printUnsupported(w, findings)
+}
+
+// checkMerges returns an error if the server has ignored --merge-persistent, as 0.7.0 does.
+func checkMerges(ctx context.Context, c *admin.Client) error {
+	body, err := c.BridgeStatus(ctx)
+	if err != nil {
+		return err
+	}
+	status, err := body.Decode()
+	if err == nil && !status.MergePersistent {
+		err = errors.New("the bridge runs without --merge-persistent, which this server's release lacks: stop it, upgrade all nodes, and start it again")
+	}
+	return err
 }
 
 func printUnsupported(w io.Writer, findings []compat.Finding) {

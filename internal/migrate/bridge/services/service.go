@@ -18,6 +18,7 @@
 package services
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -135,6 +136,12 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		}
 	}
 	s.dropConfirmed(before)
+}
+
+// Omit forgets some of the remote's instances until the next list, so that they are not mirrored.
+func (s *Service) Omit(omit func(*naming.Instance) bool) {
+	maps.DeleteFunc(s.remote, func(_ host, r *remoteInstance) bool { return omit(r.Instance) })
+	s.Offline = slices.DeleteFunc(slices.Clone(s.Offline), omit)
 }
 
 // Plan is what a service needs in order to be in sync.

@@ -1,0 +1,746 @@
+#!/usr/bin/env bash
+# Replaces a Nacos in Kubernetes by Nactor, under the names that applications use: docs/kubernetes-migration.md.
+#
+# DNS is cached, so it cannot switch at once. The name of each Nacos pod therefore first moves to the cluster IP of
+# a Service of its own, an alias, which still leads to that pod. After that, only selectors change.
+#
+# The ConfigMap STATEFULSET-replaced has the original Services, and the phase from which a rerun goes on:
+#   installed -> nacos -> switching -> nactor -> removing
+#                                      nactor -> filling -> returning -> nacos -> returned
+# The command switch also leads out of filling and returning.
+# shellcheck disable=SC2016 # jq and the pods' shells expand these
+set -euo pipefail
+shopt -s inherit_errexit 2>/dev/null || true
+
+usage() {
+    cat >&2 <<END
+Usage: $0 [-n NAMESPACE] COMMAND STATEFULSET [HELM FLAGS]
+
+  install  install Nactor beside Nacos, with its database and token key
+  switch   point Nacos's names at Nactor, and stop Nacos
+  back     start Nacos, and point the names at it again
+  remove   give the names to Nactor's chart, and delete Nacos
+
+Variables: NACTOR_USER (nacos) and NACTOR_PASSWORD of an administrator; RELEASE (nactor), the name of
+Nactor's Helm release; DNS_WAIT (70), the seconds for which applications may use an old DNS answer;
+ERASE_NACOS=true, to switch although Nacos's embedded storage ends with its pods;
+ABANDON_NACTOR=true, to go back without Nactor's services, because Nactor is down.
+END
+    exit 2
+}
+say() { echo "== $*" >&2; }
+die() { echo "Error: $*" >&2 && exit 1; }
+quiet() { grep -v 'v1 Endpoints is deprecated' >&2; }
+kube() { kubectl -n "$namespace" "$@" 2> >(quiet); }
+saved() { jq -r "$1" <<<"$state"; }
+
+# await SECONDS WHAT COMMAND...
+await() {
+    local end=$((SECONDS + $1)) out
+    until out=$("${@:3}" 2>&1); do
+        [ $SECONDS -lt $end ] || die "waited $1 s for $2. Repair that, and run this command again. $out"
+        sleep 1
+    done
+}
+
+# Commands and requests run in a pod of Nactor. Secrets go by standard input.
+
+find_ready_pod() {
+    via=$(ready_pods "$name" | jq -rs '.[0].metadata.name // ""')
+    [ -n "$via" ] || die "no pod of $name is ready: repair that, and run this command again${1:-}"
+}
+
+nactor() {
+    printf '%s\n' "$token" "${NACTOR_PASSWORD:-}" | kube exec -i "$via" -c nactor -- sh -c 'read -r t; IFS= read -r p
+        NACTOR_TOKEN=$t NACTOR_FROM_TOKEN=$t NACTOR_BRIDGE_PASSWORD=$p exec target/nactor "$@"' - "$@"
+}
+
+# request reads objects {host, method, path, query, body}, and prints an object {status, md5, body} for each.
+request() {
+    TOKEN=$token jq -r 'def form: to_entries | map("\(.key)=\(.value | if type == "string" then . else tojson end | @uri)") | join("&");
+        "next", "silent", "globoff", "noproxy *", "max-time \(.timeout // 60)", "request \(.method // "GET")", "header \"accessToken: \(env.TOKEN)\"",
+        "url \"http://\(.host // "localhost"):8848/nacos\(.path)?\(.query // {} | form)\"",
+        (.form // empty | "data \(form | tojson)"),
+        (.body // empty | "header \"Content-Type: application/json\"", "data \(tojson | tojson)"),
+        "write-out \"\\n@nactor-status@%{http_code} %header{content-md5}@nactor-end@\\n\""' | sed 1d |
+        kube exec -i "$via" -c nactor -- sh -c 'c=$(cat); [ -z "$c" ] || printf "%s\n" "$c" | curl -K - || [ $? != 127 ]' |
+        jq -Rsc 'split("@nactor-end@\n")[:-1][] | split("\n@nactor-status@") as [$body, $tail] |
+            {status: ($tail[:3] | tonumber), md5: $tail[4:], body: ($body | fromjson? // $body)}'
+}
+
+# fetch is like request, but prints the bodies, and fails if a request does.
+fetch() { request | jq -sc '(.[] | select(.status != 200) | "Error: a request got status \(.status): \(.body)\n" | halt_error(1)), .[].body'; }
+
+# dump KIND prints Nactor's objects of a kind.
+dump() {
+    nactor backup data/replace-nacos.gz --only "$1" >/dev/null
+    kube exec "$via" -c nactor -- sh -c 'gzip -dc data/replace-nacos.gz && rm data/replace-nacos.gz' |
+        jq -c '.service // .configuration // .switch // empty'
+}
+
+JQ='def key: {namespaceId: .namespace, serviceName: "\(.group)@@\(.name)", groupName: .group};
+    def address: {ip, port, clusterName};
+    def catalog($cluster): {path: "/v1/ns/catalog/instances", query: (key + {clusterName: $cluster, pageNo: 1, pageSize: 1000000, withOverrides: true})};'
+
+# all_services prints Nactor's services. A backup leaves out those that have only ephemeral instances.
+all_services() {
+    { dump services && echo '{"path": "/v1/ns/service/names"}' | fetch | jq -c '.services | to_entries[] | .key as $namespace |
+        .value[] | split("@@") | {$namespace, group: .[0], name: (.[1:] | join("@@"))}'; } | jq -sc 'group_by([.namespace, .group, .name])[] | add'
+}
+
+# services prints them with all their instances in .listed.
+services() {
+    local all
+    all=$(all_services)
+    jq -c "$JQ"'catalog("")' <<<"$all" | request | jq -c --slurpfile all <(echo "$all") -n '[inputs] as $got | $all | to_entries[] |
+        $got[.key] as $r | if $r.status == 0 or $r.status == 403 then error("cannot read the service \(.value.name)") else . end |
+        .value + {listed: [$r.body.list?[]?]}'
+}
+
+# protection HOST prints what needs a login there.
+protection() {
+    jq -n --arg host "$1" '{$host, path: ("/v1/ns/instance/list", "/v3/admin/ns/service/list"), query: {serviceName: "a", pageNo: 1, pageSize: 1}}' |
+        token='' request | jq -rs 'map(.status) | if .[0] == 403 then "everything" elif .[0] != 200 then "unknown" elif .[1] == 403 then "management" else "nothing" end'
+}
+
+# login_type HOST POD CONTAINER prints who checks passwords. Nacos reports that only since 2.2.1.
+login_type() {
+    local type
+    type=$(jq -n --arg host "$1" '{$host, path: "/v1/console/server/state"}' | request | jq -r '.body.auth_system_type? // ""')
+    [ -n "$type" ] || type=$(kube exec "$2" -c "$3" -- sh -c 'echo "$NACOS_AUTH_SYSTEM_TYPE"')
+    tr '[:upper:]' '[:lower:]' <<<"${type:-nacos}"
+}
+
+ask_password() {
+    [ -n "${NACTOR_PASSWORD:-}" ] || IFS= read -rsp "Password of $user: " NACTOR_PASSWORD || die "set NACTOR_PASSWORD to the password of $user"
+    export NACTOR_PASSWORD
+}
+
+log_in() {
+    [ "$(protection "$1")" != nothing ] || return 0
+    ask_password
+    token=$(jq -n --arg host "$1" --arg username "$user" '{$host, method: "POST", path: "/v1/auth/users/login", form: {$username, password: env.NACTOR_PASSWORD}}' |
+        request | jq -r '.body.accessToken? // ""')
+    [ -n "$token" ] || die "cannot log in at $1 as $user: set NACTOR_USER and NACTOR_PASSWORD to those of an administrator"
+}
+
+# The two servers.
+
+pods() { kube get pods -l "$(kube get statefulset "$1" -o json | jq -r '.spec.selector.matchLabels | to_entries | map("\(.key)=\(.value)") | join(",")')" -o json; }
+nacos_pods() { pods "$nacos" | jq -c --arg name "$nacos" '[.items[] | select(.metadata.ownerReferences[]?.name == $name)]'; }
+to_ips() { jq -r '.status.podIP // empty | if contains(":") then "[\(.)]" else . end'; }
+nacos_ips() { nacos_pods | jq '.[]' | to_ips; }
+replicas() { kube get statefulset "$1" -o 'jsonpath={.spec.replicas}'; }
+is_ready() { kube get statefulset "$1" -o json | jq -e '.spec.replicas > 0 and .status.readyReplicas == .spec.replicas and .status.observedGeneration == .metadata.generation' >/dev/null; }
+shares_database() { kube get statefulset "$name" -o json | jq -e 'any(.spec.template.spec.containers[0].env[]; .name == "DB_URL")' >/dev/null; }
+responds() { printf '{"host": "%s", "path": "/v1/ns/instance/list", "query": {"serviceName": "a"}}' "$@" | fetch >/dev/null; }
+ready_pods() { pods "$1" | jq -c '.items[] | select(.metadata.deletionTimestamp == null and any(.status.conditions[]?; .type == "Ready" and .status == "True"))'; }
+is_gone() { [ "$(nacos_pods)" = '[]' ]; }
+container() { kube get statefulset "$nacos" -o json | jq -r '.spec.template.spec.containers | (map(select(.name == "nacos")) + .)[0].name'; }
+
+# keeps_data: Nacos's data directory outlasts its pods.
+keeps_data() {
+    kube get statefulset "$nacos" -o json | jq -e --arg container "$(container)" '.spec |
+        [(select(.persistentVolumeClaimRetentionPolicy | .whenScaled != "Delete" and .whenDeleted != "Delete") | .volumeClaimTemplates[]?.metadata.name),
+            (.template.spec.volumes[]? | select(.emptyDir or .ephemeral | not) | .name)] as $lasting |
+        any(.template.spec.containers[] | select(.name == $container) | .volumeMounts[]?;
+            (.mountPath | rtrimstr("/") | IN("/home/nacos", "/home/nacos/data")) and (.name | IN($lasting[])))' >/dev/null
+}
+
+# A copy of the database has the same data, so only a write tells them apart.
+check_database() {
+    local probe status=0
+    probe=$(jq -nc --arg content "$(openssl rand -hex 8)" '{path: "/v1/cs/configs", query: {dataId: "replace-nacos-probe", group: "NACTOR", $content}}')
+    jq '.method = "POST"' <<<"$probe" | fetch >/dev/null
+    (await 15 "Nacos to read what Nactor has written: both need the same database, so check database.url" reads_probe "$probe") || status=1
+    jq '.method = "DELETE"' <<<"$probe" | fetch >/dev/null
+    return $status
+}
+reads_probe() {
+    jq --arg host "$(nacos_ips | sed -n 1p)" '.host = $host | .query.show = "all"' <<<"$1" | request | jq -e --argjson probe "$1" '.body.content? == $probe.query.content' >/dev/null
+}
+
+set_phase() {
+    phase=$1
+    kube create configmap "$nacos-replaced" --from-literal=phase="$phase" --from-literal=release="$release" \
+        --from-literal=original="$state" --dry-run=client -o yaml | kube apply -f - >/dev/null
+}
+
+bridge_is() { nactor bridge status --json | jq -e "(.data // .) | if $1 then true else \"\(.problem // .remain // \"\")\" | halt_error(1) end" >/dev/null; }
+start_bridge() {
+    nactor bridge start --merge-persistent --to "$(nacos_ips | sed 's|.*|http://&:8848|' | paste -sd, -)" ${token:+--user "$user"} "$@" >/dev/null
+    await 300 "the bridge to connect" bridge_is '.on and .problem == null'
+}
+stop_bridge() { nactor bridge stop --force >/dev/null; }
+
+# await_copied SECONDS local|remote ADVICE waits until the bridge has copied the changes that one side has by now.
+await_copied() {
+    : >"$tmp"
+    await "$1" "the bridge to copy everything${3:-}" has_copied "$2"
+}
+has_copied() {
+    local left
+    left=$(echo '{"method": "POST", "path": "/v1/core/ops/bridge/verify", "body": {"selectedOnly": true}, "timeout": 600}' | fetch |
+        jq -c --arg side "$1" --slurpfile before "$tmp" '[.data.differences[] | select(.synced and (.kind == "persistent instance" or .state == "remote-only")) |
+            select((.changed // $side) == $side and ($before == [] or (.name | IN($before[0][].name))))]') || return
+    echo "$left" >"$tmp"
+    jq -c '.[:5]' <<<"$left"
+    [ "$left" = '[]' ]
+}
+
+# import_data KINDS FLAGS... leaves its report in $tmp. Exit code 6 also stands for what Nacos does not reveal.
+import_data() {
+    local out
+    out=$(nactor import --from "http://$(nacos_ips | sed -n 1p):8848" --overwrite --json --only "$@" 2>&1 >"$tmp") || [ $? = 6 ] || die "cannot import from Nacos: $out"
+    jq -e '.rejected == []' "$tmp" >/dev/null || die "Nactor rejects some of Nacos's data. Change or delete it there: $(jq -r '.rejected | join("; ")' "$tmp")"
+}
+
+# check_health true|false. While both servers have connections, a 1.x client's heartbeats go now to one and now to the other.
+check_health() { jq -n --arg value "$1" '{method: "PUT", path: "/v1/ns/operator/switches", query: {entry: "check", $value}}' | fetch >/dev/null; }
+
+# agree WHAT DIGEST [RELOAD] reads arrays of requests, and repeats each until its responses have had one digest.
+# Each needs to agree only once, because some keep changing. The command RELOAD precedes each round; it is
+# too slow for those, so with it an array is also done once its first digest changes.
+agree() {
+    local left end=$((SECONDS + 180))
+    left=$(cat)
+    while [ -n "$left" ]; do
+        [ $SECONDS -lt $end ] || die "$1, such as $(jq -sc '.[:5] | map(.[0].query)' <<<"$left"). Repair that, and run this command again"
+        ${3:-}
+        left=$(jq -c '.[]' <<<"$left" | request | jq -nc --arg reload "${3:-}" --slurpfile left <(echo "$left") "[inputs] as \$got | (\$left[0] | length) as \$n |
+            \$left | to_entries[] | (\$got[.key * \$n:][:\$n] | map(if .status == 0 then empty else $2 end)) as \$digests | .value |
+            if (\$digests | length) < \$n then . elif (\$digests | unique | length) == 1 or \$reload != \"\" and (.[0].was // \$digests[0]) != \$digests[0]
+            then empty else .[0].was = \$digests[0] end")
+        [ -z "$left" ] || sleep 1
+    done
+}
+
+# compare_lists IPS FIELDS compares the ephemeral instances.
+compare_lists() {
+    all_services | jq -c --arg ips "$1" "$JQ"'select(.instances == null) | [{host: ("localhost", ($ips | split("\n")[])), path: "/v1/ns/instance/list", query: key}]' |
+        agree "Nacos and Nactor list different instances" "[.body.hosts?[]? | [$2]] | unique"
+}
+
+# The names.
+
+# point nacos|nactor sets the selectors of all Services that have a cluster IP.
+point() {
+    local service spec names
+    names=$(jq -r --arg to "$1" --arg name "$name" '(.services[] | select(.spec.clusterIP != "None")), .aliases[] |
+        if $to == "nactor" then .spec = {selector: {app: $name}} else . end |
+        "\(.metadata.name) \([{op: "add", path: "/spec/selector", value: .spec.selector},
+            {op: "add", path: "/spec/publishNotReadyAddresses", value: (.spec.publishNotReadyAddresses // false)}] | tojson)"' <<<"$state")
+    while read -r service spec; do kube patch service "$service" --type=json -p "$spec" >/dev/null; done <<<"$names"
+    await 120 "the Services to lead to $2" leads_to "$2" "$(cut -d' ' -f1 <<<"$names" | paste -sd, -)"
+    sleep 2 # for kube-proxy, which reports no progress
+}
+
+leads_to() {
+    kube get endpointslices -l "kubernetes.io/service-name in ($2)" -o json | jq -e --arg pods "^$1-[0-9]+\$" '.items | group_by(.metadata.labels."kubernetes.io/service-name") |
+        all([.[].endpoints[]? | .targetRef.name | test($pods)] | any and all)' >/dev/null
+}
+
+restore_headless() {
+    local service
+    for service in $(headless); do
+        kube patch service "$service" -p "$(saved ".services[] | select(.metadata.name == \"$service\") | {spec: {selector: .spec.selector}}")" >/dev/null
+    done
+}
+headless() { saved '.services[] | select(.spec.clusterIP == "None") | .metadata.name'; }
+alias_ips() { saved '.aliases[].metadata.name' | while read -r alias; do kube get service "$alias" -o json; done | jq -s 'map({(.metadata.name | rtrimstr("-alias")): .spec.clusterIP}) | add // {}'; }
+
+create_aliases() {
+    local ip
+    [ -n "$(headless)" ] || return 0
+    saved '.aliases[]' | kube apply -f - >/dev/null
+    for ip in $(alias_ips | jq -r '.[] | if contains(":") then "[\(.)]" else . end'); do await 120 "the alias at $ip to lead to Nacos" responds "$ip"; done
+}
+
+# Endpoints, not an EndpointSlice: kube-dns reads only those, and Kubernetes mirrors them for CoreDNS.
+use_aliases() {
+    local service ips
+    ips=$(alias_ips)
+    for service in $(headless); do
+        kube patch service "$service" -p '{"spec": {"selector": null}}' >/dev/null
+        jq --arg name "$service" --argjson ips "$ips" '.services[] | select(.metadata.name == $name) | {apiVersion: "v1", kind: "Endpoints", metadata: {$name},
+            subsets: [{addresses: ($ips | to_entries | map({hostname: .key, ip: .value})), ports: (.spec.ports | map({name, port: .targetPort}))}]}' <<<"$state" >"$tmp"
+        await 120 "the aliases in the Service $service" is_mirrored "$service"
+        kube delete endpointslices -l "kubernetes.io/service-name=$service,endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io" >/dev/null
+    done
+}
+is_mirrored() {
+    kube replace -f "$tmp" &&
+        kube get endpointslices -l "kubernetes.io/service-name=$1,endpointslice.kubernetes.io/managed-by=endpointslicemirroring-controller.k8s.io" -o json |
+        jq -e --slurpfile want "$tmp" '([.items[].endpoints[]?.addresses[]] | sort) == ([$want[0].subsets[].addresses[].ip] | sort)'
+}
+
+# install
+
+PUBLIC_KEY="Nactor rejects a publicly known token key, such as Nacos's default. Give Nacos a new one (NACOS_AUTH_TOKEN, from
+openssl rand -base64 48), restart it and then the applications, and run the command install"
+
+secret() { # NAME; reads an object of its values
+    jq --arg name "$1" '{apiVersion: "v1", kind: "Secret", metadata: {$name}, stringData: .}' | kube apply --server-side -f - >/dev/null
+}
+
+# check_nacos refuses what the switch could not handle, or would lose.
+check_nacos() {
+    local version
+    is_ready "$nacos" || die "not all pods of $nacos are ready. Nothing was changed"
+    version=$(kube exec "$nacos-0" -c "$(container)" -- sh -c 'curl -s -m 20 --noproxy "*" "$1" || wget -qO- -T 20 "$1" || true' - \
+        http://127.0.0.1:8848/nacos/v1/console/server/state 2>/dev/null | jq -Rrs 'fromjson? | .version? // ""')
+    [[ $version = 2.* ]] || die "this script needs a Nacos 2.x at port 8848 and the path /nacos, and $nacos-0 reports ${version:-no version there, like Nacos 3}.
+Install Nactor's chart with storage of its own, and migrate with a bridge: docs/kubernetes-migration.md#other-versions. Nothing was changed"
+}
+check_storage() {
+    keeps_data || [ "${ERASE_NACOS:-}" = true ] || die "Nacos's embedded storage has no persistent volume, so the switch would erase what an import cannot copy,
+such as the config history. Export the configs in Nacos's console, and then set ERASE_NACOS=true. Nothing was changed"
+}
+
+check_unused() {
+    local found
+    found=$(kube get "statefulset/$name" "secret/$name-auth" "secret/$name-database" "pvc/data-$name-0" --ignore-not-found -o name
+        kube get secrets,configmaps -l "owner=helm,name=$release" -o name)
+    [ -z "$found" ] || die "the name $release is in use ($(paste -sd' ' - <<<"$found")): choose another with RELEASE. Nothing was changed"
+}
+
+install() {
+    local env flags=() secured key zone service external=''
+    [[ $phase =~ ^(installed|returned)?$ ]] || die "the switch has begun, so change Nactor with helm upgrade"
+    [ -n "$phase" ] || check_unused
+    check_nacos
+    env=$(kube exec "$nacos-0" -c "$(container)" -- env | jq -Rn '[inputs | capture("^(?<key>[A-Z_]+)=(?<value>.*)")] | from_entries')
+    secured=$(jq -r '.NACOS_AUTH_ENABLE // "" | ascii_downcase | select(. == "true")' <<<"$env")
+    key=$(jq -r '.NACOS_AUTH_TOKEN // ""' <<<"$env")
+    case $secured:$key in
+    :*) ;;
+    *: | *SecretKey0123456789* | *VGhpc0lzTXlDdXN0b21TZWNyZXRLZXkw* | *ThisIsMyCustomSecretKey*) die "$PUBLIC_KEY. Nothing was changed" ;;
+    esac
+    if jq -e '.MYSQL_SERVICE_HOST and .EMBEDDED_STORAGE != "embedded"' <<<"$env" >/dev/null; then
+        external=true
+    else
+        say "Nacos's variables name no database, so Nactor uses embedded storage unless you set database.url"
+        [ -z "$secured" ] || user=nacos ask_password
+        [ "${NACTOR_PASSWORD:-}" != nacos ] || die "Nactor rejects the password nacos: change it in Nacos and the applications first. Nothing was changed"
+    fi
+    set_phase "${phase:-installed}"
+    echo '{}' >"$tmp"
+    if [ -n "$external" ]; then
+        jq '{username: .MYSQL_SERVICE_USER, password: .MYSQL_SERVICE_PASSWORD}' <<<"$env" | secret "$name-database"
+        # Unless the URL names a zone, the database's times are in that of Nacos's pod, such as its image's Asia/Shanghai.
+        zone=$(kube exec "$nacos-0" -c "$(container)" -- sh -c 'zone=${TZ:-$(readlink /etc/localtime)}; zone=${zone##*zoneinfo/}
+            case $zone in [A-Z]*/*) [ ! -e "/usr/share/zoneinfo/$zone" ] || exec echo "$zone" ;; esac; date +%z')
+        jq --arg existingSecret "$name-database" --arg zone "$zone" '{database: {$existingSecret, url: ("jdbc:mysql://\(.MYSQL_SERVICE_HOST):\(.MYSQL_SERVICE_PORT // 3306)/" +
+            "\(.MYSQL_SERVICE_DB_NAME)?\(.MYSQL_SERVICE_DB_PARAM // "characterEncoding=utf8&useSSL=false")" |
+            if test("serverTimezone=|connectionTimeZone=") then . else "\(.)&serverTimezone=\($zone | @uri)" end)}}' <<<"$env" >"$tmp"
+        NACTOR_PASSWORD=$(openssl rand -hex 16) # unused, because the database has an administrator
+    fi
+    if [ -n "$secured" ]; then
+        NACTOR_PASSWORD=$NACTOR_PASSWORD jq '{"token-key": .NACOS_AUTH_TOKEN, "admin-password": env.NACTOR_PASSWORD}' <<<"$env" | secret "$name-auth"
+        flags=(--set "auth.existingSecret=$name-auth")
+    fi
+    kube get secret "$name" >/dev/null 2>&1 || openssl rand -hex 32 | jq -R '{"cluster-key": .}' | secret "$name"
+    # Pods read Secrets only when they start.
+    flags+=(--set-string "podAnnotations.nactor/secrets=$(kube get secret "$name" "$name-auth" "$name-database" --ignore-not-found -o json |
+        jq -r '[(.items // [.])[].metadata.resourceVersion] | join("-")')")
+    helm -n "$namespace" upgrade --install "$release" "$chart" -f "$tmp" "${flags[@]}" "$@" >/dev/null
+    kube rollout status "statefulset/$name" --timeout=10m >/dev/null || die "the pods of $name are not ready. Repair that, and run this command again"
+    service=$(kube get statefulset "$nacos" -o 'jsonpath={.spec.serviceName}')
+    [[ -z $service || $(kube get service "$service" --ignore-not-found -o 'jsonpath={.spec.clusterIP}') =~ ^(None)?$ ]] ||
+        say "note: $service is not headless, so the switch cannot keep the name $nacos-0.$service. Applications must use $service"
+    say "Nactor is ready, and no application uses it yet. Next: $0 -n $namespace switch $nacos"
+}
+
+# switch
+
+check() {
+    local ip ours theirs
+    is_ready "$name" || die "not all pods of $name are ready"
+    check_nacos
+    shares_database || check_storage
+    ip=$(nacos_ips | sed -n 1p) && ours=$(protection localhost) && theirs=$(protection "$ip")
+    [ "$theirs" != unknown ] || die "Nactor's pods cannot reach Nacos at http://$ip:8848/nacos"
+    [ "$ours" = "$theirs" ] || die "Nacos requires a login for $theirs, and Nactor for $ours: make Nactor's the same, with auth or extraEnv in its chart (docs/authentication.md)"
+    if [ "$theirs" != nothing ]; then
+        ours=$(login_type localhost "$via" nactor) && theirs=$(login_type "$ip" "$nacos-0" "$(container)")
+        [ "$ours" = "$theirs" ] || die "Nacos checks passwords with $theirs, and Nactor with $ours: make Nactor's the same, with extraEnv in its chart (docs/authentication.md)"
+    fi
+    [[ $(nactor bridge start --help) = *--merge-persistent* ]] || die "Nactor's image is older than this script: install one of the same version"
+    log_in "$ip"
+    nactor bridge status >/dev/null 2>&1 ||
+        die "Nactor rejects Nacos's token of $user. It needs Nacos's token key, and $user must be an administrator of both. $PUBLIC_KEY"
+    if shares_database; then check_database; fi
+    import_data "$(kinds)$(shares_database || echo ,configurations)" --dry-run
+    jq -r '.omitted[], .notes[] | "   note: \(.)"' "$tmp" >&2
+    [ "$phase" != nacos ] || return 0
+    bridge_is '.on | not' 2>/dev/null || die "Nactor already runs a bridge: stop it first"
+    [ "$phase" != installed ] || [ -z "$(services | jq '.listed[]')" ] || die "applications have registered with $name: until the switch, all must use Nacos"
+    kube get services -o json >"$tmp"
+    state=$(nacos_pods | jq -c --slurpfile all "$tmp" '. as $pods | [$all[0].items[] | select(.metadata.labels."nactor/alias" == null and .spec.selector != null) |
+        select(.spec.selector as $s | any($pods[].metadata.labels; . + $s == .)) | {metadata: (.metadata | {name}), spec}] as $services |
+        [$services[] | select(.spec.clusterIP == "None") | .spec.ports[].targetPort | numbers] as $ports |
+        {replicas: length, $services, aliases: [.[].metadata.name | select($ports != []) | {apiVersion: "v1", kind: "Service",
+            metadata: {name: "\(.)-alias", labels: {"nactor/alias": "true"}},
+            spec: {selector: {"statefulset.kubernetes.io/pod-name": .}, publishNotReadyAddresses: true,
+                ports: ($ports + [7848, 8848, 9848, 9849] | unique | map({name: "port-\(.)", port: .}))}}]}')
+    [ "$(saved '.services | length')" != 0 ] || die "no Service selects the pods of $nacos"
+    ip=$(kube get pods -o json | jq -r --arg name "$nacos" --argjson state "$state" '[.items[] | select(any(.metadata.ownerReferences[]?; .name == $name) | not) |
+        .metadata.labels // {}] as $others | $state.services[] | select(.spec.selector as $s | any($others[]; . + $s == .)) | .metadata.name')
+    [ -z "$ip" ] || die "these Services also select other pods than Nacos's, which would lose their traffic; narrow their selectors: $ip"
+    ip=$(saved '.services[] | select(any(.spec.ports[].targetPort; type == "string")) | .metadata.name')
+    [ -z "$ip" ] || die "give each targetPort as a number in these Services: $ip"
+}
+kinds() { if shares_database; then echo switches,services; else echo namespaces,users,permissions,switches,services; fi; }
+
+# forget deletes Nactor's persistent instances and overrides. A bridge would copy that to Nacos, so none may run.
+forget() {
+    dump services | jq -c "$JQ"'key as $key | (.ephemeralOverrides[]? | {path: "/v1/ns/instance/override", query: ($key + address)}),
+        (.instances[]? | {path: ("/v1/ns/instance/override", "/v1/ns/instance"), query: ($key + address + {ephemeral: false})}) | .method = "DELETE"' | fetch >/dev/null
+}
+
+# No application uses Nactor yet, so each attempt starts afresh.
+copy_data() {
+    stop_bridge
+    forget
+    dump services | jq -c "$JQ"'{method: "DELETE", path: "/v1/ns/service", query: key}' | request >/dev/null # an import does not reset settings
+    import_data "$(kinds)"
+    forget # the bridge could not tell which imported instances Nacos has deleted since
+    if shares_database; then start_bridge --services '*'; else start_bridge; fi
+}
+
+# Open connections go on sending registrations and heartbeats to Nacos.
+# With a 503, Tomcat closes them, and the client's next attempt reaches Nactor.
+reject_registrations() {
+    ready_pods "$nacos" | to_ips | jq -Rc '{host: ., method: "PUT", path: "/v1/ns/operator/switches",
+        query: {entry: "limitedUrlMap", debug: true,
+            value: ([("v1", "v2") as $v | ("?", "/beat") | "/nacos/\($v)/ns/instance\(.):503"] | join(","))}}' | fetch >/dev/null
+}
+
+put_overrides() { jq -c 'select(.ephemeralOverrides != []) | {method: "POST", path: "/v1/core/ops/contents", query: {overwrite: true}, body: {service: del(.listed, .instances)}}' | fetch >/dev/null; }
+
+# Nacos does not show which values operators have set. So all are held until the clients have registered theirs.
+hold_overrides() {
+    services | jq -c "$JQ"'.ephemeralOverrides = [.listed[] | select(.ephemeral) | address + {weight, enabled, metadata, inheritsEnabled: .enabled}]' | put_overrides
+}
+
+# What differs from the registration stays, until the application changes it. Dubbo's metadata only differs if it is outdated.
+# A mirrored instance behind the registration would count as such a change, so the bridge ends first.
+infer_overrides() {
+    stop_bridge
+    sleep 3 # its hidden instances go within a second, and no list shows them
+    services | jq -c "$JQ"'.ephemeralOverrides = [.listed | map(select(.ephemeral and .override and .inferred == null)) | group_by(address)[] |
+        (map(.registered) | unique | length) as $twins | .[0] | .registered as $own | (.weight != $own.weight and $twins == 1) as $weight |
+        (.override.metadata // {} | with_entries(select(.value != $own.metadata[.key])) |
+            if $twins > 1 or has("timestamp") or has("dubbo.metadata.revision") then {} else . end) as $metadata |
+        address + {weight, enabled, $metadata, inheritsWeight: ($weight | not), inheritsEnabled: (.enabled == $own.enabled),
+            guesses: [(select($weight) | "weight", "=\($own.weight + 0)"), ($metadata | keys[] | "metadata.\(.)", ($own.metadata[.] | if . then "=\(.)" else "" end))]}]' |
+        put_overrides
+    services | jq -c "$JQ"'key as $key | .listed[] | select(.ephemeral or .enabled or .override | not) |
+        {method: "PATCH", path: "/v1/ns/instance", query: ($key + address + {ephemeral, enabled})}' | request >/dev/null # it may be gone
+}
+
+switch() {
+    local began pods give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
+    if [[ $phase =~ ^(installed|nacos|returned)$ ]]; then
+        say "checking; nothing changes until that is done"
+        check
+        set_phase nacos
+        say "moving the names of the pods to aliases"
+        create_aliases
+        use_aliases
+        began=$SECONDS
+        say "copying the data"
+        copy_data
+        if [ -n "$(headless)" ]; then
+            say "waiting $dns_wait s for DNS caches"
+            sleep $((began + dns_wait > SECONDS ? began + dns_wait - SECONDS : 0))
+        fi
+        await_copied 900 remote
+        compare_lists "$(nacos_ips | sed -n 1p)" '.ip, .port' # Nacos's own nodes and pushes can disagree on the rest
+        hold_overrides
+        state=$(echo '{"path": "/v1/ns/operator/switches"}' | fetch | jq -c --argjson state "$state" '$state + {healthCheckEnabled}')
+        set_phase switching
+    else
+        log_in localhost
+        if [ "$phase" = returning ]; then # some applications are on Nacos, and the bridge runs
+            hold_overrides
+            set_phase switching
+        fi
+        use_aliases # an upgrade of Nacos's release restores its selectors
+    fi
+    say "switching"
+    pods=$(nacos_pods | jq -r '.[].metadata.name')
+    [ "$phase" != switching ] || check_health false
+    point nactor "$name"
+    if [ "$phase" = switching ] && [ "$(replicas "$nacos")" != 0 ]; then
+        await 60 "Nacos to reject registrations$give_up" reject_registrations
+        sleep 1 # its lists lag
+        await_copied 60 remote "$give_up"
+    fi
+    # A slow stop would push lists without the clients of the nodes that have stopped.
+    kube scale statefulset "$nacos" --replicas=0 >/dev/null
+    # shellcheck disable=SC2086
+    [ -z "$pods" ] || kube delete pods $pods --grace-period=1 --ignore-not-found --wait=false >/dev/null
+    await 120 "the pods of $nacos to end" is_gone
+    if [ "$phase" = switching ]; then
+        say "waiting for the applications"
+        await 120 "the instances of these services to register; to drop them, run kubectl exec $via -- target/nactor bridge stop" bridge_is '(.there // 0) == 0'
+        infer_overrides
+        check_health "$(saved .healthCheckEnabled)"
+    fi
+    stop_bridge
+    set_phase nactor
+    say "Nactor serves. Do not upgrade, apply or uninstall Nacos's release or manifest. Next: $0 -n $namespace remove $nacos (or back)"
+}
+
+# back
+
+# The services in Nacos's volumes are outdated, and would win against Nactor's.
+clear_volumes() {
+    keeps_data || return 0
+    kube get statefulset "$nacos" -o json | jq --argjson n "$(saved .replicas)" --arg container "$(container)" '
+        range($n) as $i | "\(.metadata.name)-\($i)" as $pod | (.spec.volumeClaimTemplates // []) as $claims |
+        {apiVersion: "v1", kind: "Pod", metadata: {name: "\($pod)-clear", labels: {"nactor/clear": .metadata.name}}, spec: (.spec.template.spec |
+            del(.initContainers, .affinity) | .restartPolicy = "Never" |
+            .volumes += ($claims | map(.metadata.name | {name: ., persistentVolumeClaim: {claimName: "\(.)-\($pod)"}})) |
+            .containers |= map(select(.name == $container) | {name, image, imagePullPolicy, volumeMounts, securityContext, resources,
+                command: ["sh", "-ec", "cd /home/nacos/data; d=$(mktemp -d .replaced-XXXXXX); for f in *; do [ ! -e \"$f\" ] || mv \"$f\" $d; done"]}))}' >"$tmp"
+    kube delete -f "$tmp" --ignore-not-found >/dev/null
+    kube create -f "$tmp" >/dev/null
+    await 600 "the pods that set aside the data in Nacos's volumes" succeeded
+    kube delete -f "$tmp" >/dev/null
+}
+succeeded() { kube get pods -l "nactor/clear=$nacos" -o json | jq -e 'all(.items[]; .status.phase == "Succeeded")' >/dev/null; }
+
+# write_hosts PEERS: while their names lead to Nactor, Nacos's pods find each other in their hosts files.
+write_hosts() {
+    local pod container status=0
+    container=$(container)
+    for pod in $(nacos_pods | jq -r '.[].metadata.name'); do
+        kube exec "$pod" -c "$container" -- sh -ec 'domain=$(sed -n "s/^search \([^ ]*\).*/\1/p" /etc/resolv.conf)
+            hosts=$(grep -v "# peer$" /etc/hosts; echo "$1" | while read -r ip name; do
+                [ -z "$ip" ] || echo "$ip $name.$domain $name.$2.svc $name.$2 $name # peer"; done)
+            [ "$hosts" = "$(cat /etc/hosts)" ] || echo "$hosts" >/etc/hosts' - "$1" "$namespace" || status=1
+    done
+    return $status
+}
+has_started() {
+    local peers
+    peers=$(nacos_pods | jq -r --arg names "$(headless)" '.[] | select(.status.podIP) | "\(.status.podIP) \(.metadata.name).\($names | split("\n")[])"')
+    { [ -z "$peers" ] || write_hosts "$peers"; } && is_ready "$nacos" &&
+        nacos_ips | jq -Rc '{host: ., path: "/v1/core/cluster/nodes"}' | fetch |
+        jq -es --argjson n "$(saved .replicas)" 'length == $n and ($n == 1 or all(.data | map(select(.state == "UP")) | length == $n))' >/dev/null
+}
+
+# to_nacos reads requests, and sends them to one pod until all succeed.
+to_nacos() {
+    jq -c --arg host "$(nacos_ips | sed -n 1p)" '{$host} + .' >"$tmp"
+    await 120 "Nacos to accept $1" fetch_file
+}
+fetch_file() { fetch <"$tmp" >/dev/null; }
+
+# The bridge copies only instances. configured prints the services in use, with their settings as a query.
+configured() {
+    services | jq -c "$JQ"'select(.listed != []) | .configured = (.protectThreshold or .metadata or .selector or .clusters) |
+        .query = key + {protectThreshold: (.protectThreshold // 0), metadata: (.metadata // {}),
+            selector: (if .selector then {type: "label", expression: .selector} else {type: "none"} end)}'
+}
+CLUSTERS='(key as $key | .clusters[]? |
+    {method: "PUT", path: "/v1/ns/cluster", query: ($key + {clusterName: .name, checkPort, useInstancePort4Check, healthChecker, metadata: (.metadata // {})})})'
+
+# Before the instances, which the default check could mark unhealthy for good.
+copy_health_checks() {
+    local all
+    all=$(configured | jq -c 'select(.instances and .clusters)')
+    jq -c --arg host "$(nacos_ips | sed -n 1p)" '{$host, method: "POST", path: "/v1/ns/service", query}' <<<"$all" | request >/dev/null # may exist
+    jq -c "$JQ$CLUSTERS" <<<"$all" | to_nacos "the health checks"
+}
+
+copy_settings() {
+    configured | jq -c "$JQ"'key as $key | (select(.configured) | {path: "/v1/ns/service", query}), '"$CLUSTERS"',
+        (.listed[] | select(.override) | {path: "/v1/ns/instance", query: ($key + address + {ephemeral, weight, enabled, metadata: (.override.metadata // {})})}) |
+        .method = "PUT"' | to_nacos "the service settings and overrides"
+    dump switches | jq -c '{entry, value: (if .entry == "pushVersion" then .value | split(",")[] else .value end), debug: false} |
+        {method: "PUT", path: "/v1/ns/operator/switches", query: .}' | to_nacos "the switches"
+}
+
+# Some versions drop a client three minutes after it has connected.
+repair_replicas() {
+    # shellcheck disable=SC2046
+    nactor upgrade repair-replicas $(nacos_ips | sed 's/$/:8848/') >/dev/null
+}
+
+# Mirrored instances do not count as here.
+all_have_left() {
+    local count='[.[].instances[]?] | length' before status after
+    before=$(dump services | jq -s "$count") && status=$(nactor bridge status --json) && after=$(dump services | jq -s "$count") &&
+        jq -e "(.data // .) | .problem == null and (.here // 0) <= ([$before, $after] | min)" <<<"$status" >/dev/null
+}
+
+# Nacos does not notice what Nactor writes to the database.
+reload_configs() { jq -Rc '{host: ., method: "POST", path: "/v1/cs/ops/localCache"}' <<<"$ips" | fetch >/dev/null; }
+compare_configs() {
+    dump configurations | jq -c --arg ips "$ips" 'select(.release == null) | {dataId, group, tenant: (.namespace // "")} as $query | ($ips | split("\n")[]) as $host |
+        [{$host, path: "/v1/cs/configs", query: ($query + {show: "all"}, $query)}, {path: "/v1/cs/configs", $query}]' |
+        agree "Nacos serves other configs than its database or Nactor has" '(.body | objects | select(.dataId and .md5) | .md5) // .md5' reload_configs
+}
+
+# keep_reloading does that every second from a pod of Nacos, for as long as $tmp.reload exists and this script runs.
+keep_reloading() {
+    : >"$tmp.reload"
+    # shellcheck disable=SC2086
+    { echo "$token" && while [ -e "$tmp.reload" ] && kill -0 $$ && echo; do sleep 1; done; } 2>/dev/null |
+        kube exec -i "$nacos-0" -c "$(container)" -- sh -c 'read -r t; while read -r _; do for ip; do
+            echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --noproxy "*" -X POST "http://$ip:8848/nacos/v1/cs/ops/localCache"; done; done' - $ips >/dev/null 2>&1 &
+}
+
+has_restarted() {
+    kube get pod "$1" -o json | jq -e --arg old "$2" '.metadata.uid != $old and any(.status.conditions[]?; .type == "Ready" and .status == "True")' >/dev/null
+}
+
+# Connections outlast a change of selector. Nactor keeps the instances of the clients that it sends away for 30 s.
+move_clients() {
+    local ready pod uid
+    ready=$(ready_pods "$name" | jq -r .metadata.name)
+    for pod in $ready; do
+        echo '{"path": "/v2/core/loader/reloadCurrent", "query": {"count": 0}}' | via=$pod fetch >/dev/null
+    done
+    for pod in $(pods "$name" | jq -r '.items[].metadata.name'); do
+        uid=$(kube get pod "$pod" -o 'jsonpath={.metadata.uid}')
+        kube delete pod "$pod" --wait=false >/dev/null
+        grep -qxF "$pod" <<<"$ready" || continue # it may never be ready
+        await 600 "$pod to restart" has_restarted "$pod" "$uid"
+        repair_replicas 2>/dev/null || true # the last attempt counts
+    done
+}
+
+# abandon goes back without a request to Nactor, like a restart of Nacos.
+abandon() {
+    kube scale statefulset "$name" --replicas=0 >/dev/null # its clients and its bridge must leave
+    restore_headless
+    write_hosts '' 2>/dev/null || true # a pod that starts later has no such lines
+    kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
+    await 900 "the pods of $nacos" is_ready "$nacos"
+    point nacos "$nacos"
+    set_phase returned
+    say "Nacos serves, with the current configs. Check its persistent instances, overrides and service settings, which are old or missing. Nactor's stay in its volumes"
+}
+
+back() {
+    [[ ! $phase =~ ^(installed|returned)$ ]] || die "there is no switch of $nacos to undo"
+    [ "$phase" = nacos ] || shares_database || die "Nacos cannot read Nactor's embedded storage: install it under other names, and use a bridge (docs/migration.md)"
+    if [ "${ABANDON_NACTOR:-}" = true ]; then
+        abandon
+        return
+    fi
+    find_ready_pod ". To go back without its persistent instances and overrides, set ABANDON_NACTOR=true"
+    log_in localhost
+    if [ "$phase" = switching ] || [ "$phase" = nactor ]; then
+        if [ "$(replicas "$nacos")" != 0 ] || ! is_gone; then die "Nacos has pods: stop them first, with the command switch"; fi
+        if [ "$phase" = switching ]; then
+            infer_overrides
+            check_health "$(saved .healthCheckEnabled)"
+        fi
+        stop_bridge
+        clear_volumes
+        set_phase filling
+    fi
+    if [ "$phase" = filling ]; then
+        say "starting Nacos, which applications do not see yet"
+        kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
+        await 900 "the pods of $nacos to form a cluster" has_started
+        sleep $((dns_wait / 2)) # 30 s after its start, a node may load another's snapshot over its own instances
+        say "copying the data"
+        ips=$(nacos_ips)
+        check_database
+        copy_health_checks
+        start_bridge --services '*'
+        await_copied 900 local
+        copy_settings
+        compare_lists "$ips" '.ip, .port, .weight + 0, (.metadata // {} | del(."nactor.bridge"))'
+        compare_configs
+        has_started || die "a pod of $nacos has restarted: run this command again"
+        set_phase returning
+    fi
+    if [ "$phase" = returning ]; then
+        say "switching"
+        ips=$(nacos_ips)
+        keep_reloading
+        check_health false
+        point nacos "$nacos"
+        move_clients
+        rm "$tmp.reload"
+        check_health true
+        [ -z "$(headless)" ] || write_hosts ''
+        say "waiting for the applications"
+        await 180 "applications to leave Nactor; none may use its own name" all_have_left
+        await 60 "the repair of Nacos's replicas" repair_replicas
+        await_copied 180 local
+        compare_configs
+        set_phase nacos
+    fi
+    stop_bridge
+    restore_headless
+    set_phase returned
+    say "Nacos serves. You can switch again, or uninstall $release. Applications may be connected through the Services $nacos-N-alias, so keep those"
+}
+
+# remove
+
+remove() {
+    local old object force=()
+    [[ $phase =~ ^(nactor|removing)$ ]] || die "Nactor has not replaced $nacos: finish the command switch first"
+    if [ "$phase" = nactor ]; then
+        [ "$(replicas "$nacos")" = 0 ] || die "$nacos has pods again: run the command switch"
+        use_aliases
+        point nactor "$name"
+        set_phase removing
+    fi
+    if [ "$(saved '.owned')" != true ]; then
+        old=$(kube get statefulset "$nacos" -o 'jsonpath={.metadata.annotations.meta\.helm\.sh/release-name}')
+        for object in $(saved '(.services[], .aliases[]) | "service/\(.metadata.name)"') $(headless | sed 's|^|endpoints/|'); do
+            kube label --overwrite "$object" app.kubernetes.io/managed-by=Helm >/dev/null
+            kube annotate --overwrite "$object" "meta.helm.sh/release-name=$release" "meta.helm.sh/release-namespace=$namespace" helm.sh/resource-policy=keep >/dev/null
+        done
+        for object in $(saved '(.services[], .aliases[]).metadata.name'); do # Nactor's other ports are for its nodes only
+            kube get service "$object" -o json | jq '.spec.ports |= (map(select(.targetPort | IN(8848, 9848))) as $kept | if $kept == [] then . else $kept end)' | kube replace -f - -o json
+        done | jq -s --argjson pods "$(alias_ips)" '{aliases: {$pods, services: (map({(.metadata.name): {spec: (.spec | del(.selector)),
+            annotations: (.metadata.annotations | with_entries(select(.key | test("helm.sh/|kubectl.kubernetes.io/|argoproj.io/") | not)))}}) | add)}}' >"$tmp"
+        [[ $(helm upgrade --help) != *--force-conflicts* ]] || force=(--force-conflicts)
+        helm -n "$namespace" upgrade "$release" "$chart" --reuse-values -f "$tmp" ${force[@]+"${force[@]}"} "$@" >/dev/null 2> >(quiet)
+        state=$(jq -c --arg old "$old" '{owned: true, $old}' <<<"$state")
+        set_phase removing
+    fi
+    kube delete statefulset "$nacos" --ignore-not-found >/dev/null
+    old=$(saved .old)
+    if [ -n "$old" ] && helm -n "$namespace" get manifest "$old" >"$tmp" 2>/dev/null; then
+        if [ "$(grep -cE '^kind: "?(StatefulSet|Deployment|DaemonSet|ReplicaSet|ReplicationController|CronJob)' "$tmp")" -gt 1 ]; then
+            say "the release $old has other workloads, so it stays: take Nacos out of its chart before you upgrade it, and do not uninstall it"
+        else
+            kube delete secrets,configmaps -l "owner=helm,name=$old" >/dev/null
+        fi
+    fi
+    kube delete configmap "$nacos-replaced" >/dev/null
+    say "Nacos is removed; its volumes, ConfigMaps and Ingress stay. Add aliases to your values file, from: helm -n $namespace get values $release"
+}
+
+namespace=
+if [ "${1:-}" = -n ] && [ $# -gt 1 ]; then namespace=$2 && shift 2; fi
+[[ $# -ge 2 && $1 =~ ^(install|switch|back|remove)$ ]] || usage
+[[ $# = 2 || $1 =~ ^(install|remove)$ ]] || usage
+for program in kubectl helm jq openssl; do command -v $program >/dev/null || die "$program is not installed"; done
+[ -n "$namespace" ] || namespace=$(kubectl config view --minify -o 'jsonpath={..namespace}')
+namespace=${namespace:-default} nacos=$2 user=${NACTOR_USER:-nacos} dns_wait=${DNS_WAIT:-70}
+[[ $dns_wait =~ ^(0|[1-9][0-9]*)$ ]] || die "DNS_WAIT is not a number of seconds"
+chart=$(dirname "$0")/../helm/nactor token='' tmp=$(mktemp)
+trap 'rm -f "$tmp" "$tmp.reload"' EXIT
+state=$(kube get configmap "$nacos-replaced" --ignore-not-found -o 'jsonpath={.data}')
+phase=$(saved '.phase // ""') release=$(saved '.release // ""') state=$(saved '.original // ""')
+[ "${RELEASE:-$release}" = "${release:-${RELEASE:-}}" ] || die "$nacos is being replaced by the release $release: unset RELEASE"
+release=${release:-${RELEASE:-nactor}}
+[[ $release = *nactor* ]] && name=$release || name=$release-nactor
+[ "$phase" = removing ] || kube get statefulset "$nacos" >/dev/null || die "name the StatefulSet of Nacos, and its namespace with -n"
+[ "$phase" != removing ] || [ "$1" = remove ] || die "$nacos is partly removed: finish that with the command remove"
+[ "$1" = install ] || [ -n "$phase" ] || die "Nactor is not installed beside $nacos: run the command install first"
+[[ $1 =~ ^(install|back)$ ]] || find_ready_pod
+"$1" "${@:3}"

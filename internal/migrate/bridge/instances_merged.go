@@ -1,0 +1,63 @@
+package bridge
+
+import (
+	"context"
+	"net/http"
+
+	"nactor/internal/migrate/bridge/merge"
+	"nactor/internal/naming"
+)
+
+// With [Settings.MergePersistent], a persistent instance belongs to neither side. The merge alone
+// creates, updates and deletes it on both, as it does a config. So there are no marked records and no
+// mirrored instances of it, and either side is complete when the other is switched off.
+
+// mergedWriter is an [instanceWriter] that also creates instances.
+type mergedWriter struct{ *instanceWriter }
+
+// classifyMerged is [instanceWriter.classify] for merged instances.
+func (w *instanceWriter) classifyMerged(o *object, agreed entry) {
+	o.writer = mergedWriter{w}
+	switch {
+	case w.local != nil && w.remote != nil:
+		w.blockOtherCluster(o)
+	case w.local != nil && (agreed.Fields == nil || w.claimed(w.claims, agreed)):
+		o.Absence = merge.Lost // it is new, or was registered again here, perhaps after its deregistration there
+	}
+}
+
+// track prepares the baseline entry of the instance.
+func (w mergedWriter) track(e *entry) {
+	if w.remote != nil {
+		e.Claims = w.claims
+	}
+}
+
+func (w mergedWriter) writeLocal(ctx context.Context, p merge.Plan) error {
+	if p.Action != merge.CreateLocal {
+		return w.instanceWriter.writeLocal(ctx, p)
+	}
+	if w.localInstances(w.key)[instancePart(w.remote)] != nil {
+		return errChanging
+	}
+	return w.do(ctx, naming.Register{Instance: withInstanceFields(w.remote, nil, nil)})
+}
+
+func (w mergedWriter) writeRemote(ctx context.Context, p merge.Plan) error {
+	if p.Action != merge.CreateRemote {
+		return w.instanceWriter.writeRemote(ctx, p)
+	}
+	return w.api.WriteInstance(ctx, http.MethodPost, w.key, withInstanceFields(w.local, nil, nil))
+}
+
+// merged returns the test for the remote instances of a service that the merge is in charge of. view
+// may be nil. Not every server's pushes say which instances are persistent.
+func (y *syncer) merged(key naming.Key, view *naming.View) func(*naming.Instance) bool {
+	y.mu.Lock()
+	c := y.loaded
+	y.mu.Unlock()
+	return func(in *naming.Instance) bool {
+		return view != nil && view.FindClient(in.IP, in.Port, false) != nil ||
+			c != nil && c.baseline.get(serviceSubject(key), instancePart(in)).Fields != nil
+	}
+}

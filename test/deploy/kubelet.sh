@@ -1,0 +1,279 @@
+#!/usr/bin/env bash
+# Runs the Helm chart and replace-nacos.sh under load, with the real kubelet of lab.sh. SCENES selects some of the
+# scenes below. RELEASED names the binary of the last release; by default it is built from the git history.
+# shellcheck source=test/deploy/lib.sh
+. "$(dirname "$0")/lib.sh"
+release=$(grep -v '^#' test/update/last-release.txt)
+
+if [ -z "${work:-}" ]; then
+    [ -d /sys/fs/cgroup/memory ] || CI='' skip "the lab is written for cgroup v1"
+    [ -x target/.kubernetes/usr/bin/containerd ] || skip "the kubelet is not installed; .ci/run installs it"
+    need nft gcc git python3 openssl pgrep mariadbd mariadb-dump
+    work=$(mktemp -d)
+    export work
+    chmod 755 "$work"
+    lab() { test/deploy/lab.sh "$work" "$@"; }
+    trap 'lab down; rm -rf "$work"' EXIT
+    git archive --prefix=released/ "$release" | tar -x -C "$work"
+    [ -n "${RELEASED:-}" ] || go build -C "$work/released" -o nactor ./cmd/nactor
+    step "control plane"
+    lab up
+    lab nactor next "$(command -v nactor)"
+    lab nactor released "${RELEASED:-$work/released/nactor}"
+    lab run timeout --signal=KILL 60m bash "$script" && step ok && exit
+    lab run kubectl get pods,services >&2
+    tail -v -n 30 "$work"/*.out >&2
+    fail "$script"
+fi
+
+set -o errtrace
+trap 'echo "line $LINENO: $BASH_COMMAND" >&2' ERR
+root=$PWD
+cd "$work"
+small=resources.requests.cpu=50m
+export TOKEN='' NACTOR_PASSWORD=made-up-password-1 DNS_WAIT=42
+
+api() { request -X "$1" "http://$server:8848/nacos/v1$2&accessToken=$TOKEN"; }
+rolled_out() { kubectl rollout status "statefulset/$1" --timeout=5m >/dev/null; }
+replace() { "$root/deploy/kubernetes/replace-nacos.sh" "$1" nacos "${@:2}"; }
+# interrupt COMMAND PATTERN kills the script when it prints that.
+interrupt() {
+    : >replace.out
+    "$root/deploy/kubernetes/replace-nacos.sh" "$1" nacos 2>replace.out &
+    until grep -q "$2" replace.out; do kill -0 $! && sleep 0.2 || return; done
+    kill -KILL $!
+    wait $! 2>/dev/null || true
+}
+install() { replace install --set "image.tag=next,$small" "$@"; }
+
+# start_load NAME...: the first application gets the weight 5, and the second goes offline.
+start_load() {
+    server=$1 names=("$@")
+    python3 "$root/test/deploy/load.py" "$@" >load.out 2>&1 &
+    load=$!
+    eventually lists "1=1 2=1 3=1"
+    api PUT '/ns/instance?serviceName=orders&ip=127.0.0.1&port=1&weight=5' >/dev/null
+    api PUT '/ns/instance?serviceName=orders&ip=127.0.0.1&port=2&enabled=false' >/dev/null
+    expect "1=5 3=1"
+    seen=$(wc -l <load.out)
+}
+lists() { [ "$(grep ^round load.out | tail -n 12 | grep -c " $1 at")" = 12 ]; }
+expect() { eventually lists "$1" && echo "$1" >want.new && mv want.new want; }
+goes_on() { for name in "${names[@]}"; do tail -n "+$1" load.out | grep -c "^persistent $name " || return; done; }
+
+# saw_no PATTERN: the applications go on, have lost no change of a persistent instance, and have reported no such line since the last call.
+saw_no() {
+    eventually goes_on "$(($(wc -l <load.out) + 1))"
+    if tail -n "+$((seen + 1))" load.out | grep -E "^($1)" >saw.out; then fail "the applications noticed"; fi
+    seen=$(wc -l <load.out)
+}
+
+stop_load() { kill "$load" && rm want; }
+
+# A database has a version for each acknowledged write. Embedded storage keeps only the last 100.
+has_history() {
+    for name in "${names[@]}"; do
+        [ "$(api GET "/cs/history?search=accurate&dataId=$name&group=g" | jq .totalCount)" -ge "$(grep -c "^round $name " load.out)" ]
+    done
+}
+
+dns_waits() { for i in 0 1 2; do kubectl exec "nactor-$i" -- awk '/waiting for this node/ { n++ } END { print n + 0 }' logs/nacos.log; done; }
+
+scene_upgrade() {
+    kubectl create secret generic nactor --from-literal=cluster-key="$NACTOR_CLUSTER_KEY" >/dev/null
+    helm install nactor released/deploy/helm/nactor --set "image.tag=released,$small" >helm.out
+    rolled_out nactor
+    start_load nactor nactor.default.svc.cluster.local "$(kubectl get service nactor -o 'jsonpath={.spec.clusterIP}')"
+    publish nactor:8848 kept
+    step "  from the last release"
+    helm upgrade nactor "$root/deploy/helm/nactor" --reuse-values --set image.tag=next >helm.out
+    rolled_out nactor
+    saw_no 'failed|wrong'
+    step "  all pods are deleted"
+    before=$(dns_waits)
+    kubectl delete pods -l app=nactor >/dev/null
+    eventually kubectl wait --for=condition=Ready pod/nactor-{0,1,2} --timeout=0
+    saw_no wrong
+    [ "$(dns_waits)" = "$before" ] || fail "a pod waited for DNS to learn its address"
+    step "  and back to the last release"
+    helm rollback nactor >helm.out
+    rolled_out nactor
+    saw_no 'failed|wrong'
+    serves nactor:8848 kept
+    stop_load
+}
+
+# start_nacos VALUES
+start_nacos() {
+    mkdir -p nacos/templates
+    printf 'apiVersion: v2\nname: nacos\nversion: 1.0.0\n' >nacos/Chart.yaml
+    cp "$root/test/deploy/nacos.yaml" nacos/templates
+    helm install nacos ./nacos --set "key=$(openssl rand -hex 32),password=$NACTOR_PASSWORD,$1" >helm.out
+    rolled_out nacos
+    server=nacos-cs
+    TOKEN=
+    [ "$1" = database= ] || eventually log_in
+    api POST '/ns/instance?serviceName=db&ip=127.0.0.1&port=1&ephemeral=false' >/dev/null
+    if [[ $1 = *standalone* ]]; then
+        start_load nacos-cs nacos-cs.default.svc.cluster.local "$(kubectl get service nacos-cs -o 'jsonpath={.spec.clusterIP}')"
+    else
+        start_load nacos-cs nacos-hs nacos-1.nacos-hs
+    fi
+}
+log_in() { TOKEN=$(api POST "/auth/login?username=nacos&password=$NACTOR_PASSWORD" | jq -er .accessToken); }
+persistent_are() {
+    [ "$(api GET '/ns/instance/list?serviceName=db' | jq -c '[.hosts[] | select(.metadata == {} and (.ephemeral | not)) | .port] | sort')" = "$1" ]
+}
+# renumber OLD NEW replaces the persistent instance.
+renumber() {
+    api DELETE "/ns/instance?serviceName=db&ip=127.0.0.1&port=$1&ephemeral=false" >/dev/null
+    api POST "/ns/instance?serviceName=db&ip=127.0.0.1&port=$2&ephemeral=false" >/dev/null
+}
+objects() { kubectl get services,statefulsets,configmaps -o 'jsonpath={range .items[*]}{.metadata.name} {.metadata.uid} {.spec}{end}'; }
+original_services() { kubectl get service nacos-cs nacos-hs -o 'jsonpath={.items[*].spec}'; }
+
+start_database() {
+    [ ! -e db.sock ] || return 0
+    mariadb-install-db --no-defaults --datadir="$work/db" --skip-test-db >db.out 2>&1
+    mariadbd --no-defaults --datadir="$work/db" --user=root --socket="$work/db.sock" --skip-name-resolve >>db.out 2>&1 &
+    eventually mariadb --no-defaults --socket=db.sock -e "CREATE DATABASE nacos; CREATE DATABASE other; CREATE DATABASE alone; GRANT ALL ON *.* TO nacos IDENTIFIED BY 'nacos'"
+}
+
+scene_replace() {
+    start_database
+    start_nacos database=nacos
+    original=$(original_services)
+
+    step "  refusals change nothing"
+    kubectl create secret generic nactor-auth --from-literal=of=another-release >/dev/null
+    before=$(objects)
+    rejects 'choose another with RELEASE' install
+    rejects 'run the command install' replace switch
+    [ "$(objects)" = "$before" ]
+    kubectl delete secret nactor-auth >/dev/null
+    mariadb-dump --no-defaults --socket=db.sock nacos | mariadb --no-defaults --socket=db.sock other
+    install --set database.url=jdbc:mysql://10.88.0.1/other 2>replace.out
+    before=$(objects)
+    NACTOR_PASSWORD=wrong rejects 'cannot log in' replace switch
+    rejects 'the same database' replace switch
+    rejects 'finish the command switch' replace remove
+    rejects 'no switch' replace back
+    [ "$(objects)" = "$before" ]
+    helm uninstall nactor --wait >helm.out
+    kubectl delete pvc -l app=nactor >/dev/null
+
+    step "  there, after an interruption"
+    install 2>replace.out
+    interrupt switch 'waiting .* for DNS'
+    renumber 1 2
+    interrupt switch '= switching'
+    replace switch 2>replace.out
+    saw_no 'failed|wrong'
+    persistent_are '[2]'
+    kubectl exec -i nactor-0 -- target/nactor login <<<"$NACTOR_PASSWORD" >login.out 2>&1
+    kubectl exec nactor-0 -- target/nactor service show orders --json >service.out
+    [ "$(jq -c '[.. | objects | select(.override) | [.port, .inferred]]' service.out)" = '[[1,["weight"]],[2,null]]' ]
+
+    step "  back, with what has changed since, after interruptions, and with a pod down"
+    renumber 2 3
+    api PUT '/ns/service?serviceName=orders&protectThreshold=0.25' >/dev/null
+    rm want
+    kubectl exec nactor-0 -- target/nactor instance online orders 127.0.0.1:2 >/dev/null
+    kubectl exec nactor-0 -- target/nactor instance offline orders 127.0.0.1:3 >/dev/null
+    expect "1=5 2=1"
+    interrupt back 'copying the data'
+    interrupt back '= switching'
+    saw_no 'failed|wrong'
+    kubectl set image pod/nactor-0 nactor=nactor:missing >/dev/null
+    eventually kubectl wait --for=condition=Ready=false pod/nactor-0 --timeout=0
+    saw_no wrong # like a crash, that fails requests
+    replace back 2>replace.out
+    saw_no 'failed|wrong'
+    persistent_are '[3]'
+    [ "$(api GET '/ns/service?serviceName=orders' | jq .protectThreshold)" = 0.25 ]
+    [ "$(original_services)" = "$original" ]
+
+    step "  there again"
+    rolled_out nactor
+    renumber 3 4
+    replace switch 2>replace.out
+    saw_no 'failed|wrong'
+    persistent_are '[4]'
+
+    step "  an upgrade of the old release is undone"
+    kubectl patch service nacos-hs -p '{"spec": {"selector": {"app": "nacos"}}}' >/dev/null
+    replace switch 2>replace.out
+    eventually ready nacos-2.nacos-hs:8848
+    [ -z "$(kubectl get service nacos-hs -o 'jsonpath={.spec.selector}')" ]
+    saw_no wrong
+
+    step "  the old release is removed, and the chart keeps its names"
+    rejects 'replicas' replace remove --set replicas=many
+    rejects 'partly removed' replace back
+    replace remove 2>replace.out
+    rejects 'not found' helm status nacos
+    helm get manifest nactor | grep -c '^  name: "nacos-cs"' >/dev/null
+    helm upgrade nactor "$root/deploy/helm/nactor" --reuse-values --set podAnnotations.restart=1 >helm.out
+    rolled_out nactor
+    ready 10.88.0.1:30848
+    saw_no 'failed|wrong'
+    stop_load
+    has_history
+}
+
+# One Nacos, without a headless Service, as nacos-k8s installs it by default.
+scene_standalone() {
+    start_database
+    start_nacos database=alone,standalone=true
+    step "  refusals"
+    install --set-json 'extraEnv=[{"name": "NACOS_AUTH_SYSTEM_TYPE", "value": "ldap"}]' 2>replace.out
+    rejects 'checks passwords with nacos, and Nactor with ldap' replace switch
+    install 2>replace.out
+    grep -q 'cannot keep the name nacos-0.nacos-cs' replace.out
+    helm get values nactor | grep -c 'serverTimezone=%2B0800' >/dev/null
+    kubectl label pod nacos-0 nactor-0 umbrella=all >/dev/null
+    kubectl create service clusterip all --tcp=80 --dry-run=client -o json | jq '.spec.selector = {umbrella: "all"}' | kubectl create -f - >/dev/null
+    rejects 'narrow their selectors: all' replace switch
+    kubectl delete service all >/dev/null
+
+    step "  there, and a rollback that is given up"
+    replace switch 2>replace.out
+    interrupt back 'waiting for the applications'
+    renumber 1 2
+    replace switch 2>replace.out
+    saw_no 'failed|wrong'
+    persistent_are '[2]'
+
+    step "  back, although Nactor is down"
+    api POST '/cs/configs?dataId=last&group=g&content=kept' >/dev/null
+    kill "$load"
+    rm want
+    kubectl scale statefulset nactor --replicas=0 >/dev/null
+    kubectl wait --for=delete pods -l app=nactor --timeout=5m >/dev/null
+    rejects ABANDON_NACTOR replace back
+    ABANDON_NACTOR=true replace back 2>replace.out
+    [ "$(api GET '/cs/configs?dataId=last&group=g')" = kept ]
+    helm uninstall nacos --wait >helm.out
+}
+
+scene_embedded() {
+    start_nacos database=
+    api POST '/cs/configs?dataId=old&group=g&content=kept' >/dev/null
+    install 2>replace.out
+    rejects ERASE_NACOS replace switch
+    ERASE_NACOS=true replace switch 2>replace.out
+    rejects 'embedded storage' replace back
+    replace remove 2>replace.out
+    saw_no 'failed|wrong'
+    persistent_are '[1]'
+    [ "$(api GET '/cs/configs?dataId=old&group=g')" = kept ]
+    stop_load
+}
+
+for scene in ${SCENES:-upgrade replace standalone embedded}; do
+    step "$scene"
+    "scene_$scene"
+    helm uninstall nactor >helm.out
+    kubectl delete pods,pvc,secrets --all --grace-period=1 >/dev/null
+    kubectl delete services -l app.kubernetes.io/name=nactor >/dev/null
+done
