@@ -86,3 +86,22 @@ func TestGuessYieldsToTheApplication(t *testing.T) {
 		}
 	}
 }
+
+// A bridge mirrors what the guess was made from, and that stays behind the application's registration.
+func TestGuessOutlastsAMirroredInstance(t *testing.T) {
+	own, mirrored := inst("1", true), inst("1", true)
+	own.Weight, mirrored.Weight, mirrored.Client = 1, 5, naming.MirrorClient("here")
+	s := New(naming.V2, key)
+	for _, cmd := range []naming.Command{
+		naming.Register{Instance: mirrored},
+		naming.Publish{Publication: naming.NewPublication(&naming.Client{ID: "c"}, naming.Version{Time: 1}, []*naming.Instance{own})},
+		naming.Update{Addr: own.Addr(), Ephemeral: true, Override: naming.Override{Weight: 5, Enabled: true, Guesses: naming.GuessesOf([]string{"weight", "=1"})}},
+	} {
+		if e := s.Step(at(0), cmd); e.Err != nil {
+			t.Fatal(e.Err)
+		}
+	}
+	if got := s.View().Registered(); len(got) != 1 || got[0].Client.IsMirror() || got[0].Weight != 5 {
+		t.Errorf("got %+v, want the application's instance with the weight 5", got[0])
+	}
+}

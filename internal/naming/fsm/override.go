@@ -101,7 +101,7 @@ func (s *State) inherit(addr naming.Addr, o *naming.Override) naming.Override {
 		return *o
 	}
 	for _, in := range at {
-		o = o.YieldTo(in.Base(), in.MayBeCopy())
+		o = o.YieldTo(in.Base(), in.MayBeCopy() || in.Client.IsMirror())
 	}
 	latest := slices.MaxFunc(at, func(a, b *naming.Instance) int { return a.Version.Compare(b.Version) }).Base()
 	return o.Inherit(latest.Weight, latest.Enabled)
