@@ -4,6 +4,7 @@ package system
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -210,13 +211,16 @@ func TestBridgeMergesPersistentInstances(t *testing.T) {
 	s.remote.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		closed := r.URL.Path == "/nacos/v1/ns/instance"
 		if closed {
-			w.WriteHeader(http.StatusServiceUnavailable)
+			w.WriteHeader(http.StatusContinue)
+			_, _ = io.Copy(io.Discard, r.Body) // only then does the context end with the connection
+			<-r.Context().Done()
 		}
 		return closed
 	})
 	local("DELETE", 3)
 	s.remote.RegisterPersistent(bridged, persistent(5))
 	s.awaitStatus("2 instances are registered here, 0 only on the remote server")
+	s.awaitStatus("holds registrations") // and not a timeout
 	s.run("bridge verify --json", 6, `"changed": "local"`)
 	s.run("bridge stop", 0)
 	if got := strings.ReplaceAll(s.listLocal(), "-", ""); got != app(4).IP+":80 "+app(5).IP+":80" { // healthy or not

@@ -2,7 +2,10 @@ package bridge
 
 import (
 	"context"
+	"errors"
 	"net/http"
+	"net/http/httptrace"
+	"net/textproto"
 
 	"nactor/internal/migrate/bridge/merge"
 	"nactor/internal/naming"
@@ -11,6 +14,8 @@ import (
 // With [Settings.MergePersistent], a persistent instance belongs to neither side. The merge alone
 // creates, updates and deletes it on both, as it does a config. So there are no marked records and no
 // mirrored instances of it, and either side is complete when the other is switched off.
+
+var errHeld = errors.New("the remote server holds registrations")
 
 // mergedWriter is an [instanceWriter] that also creates instances.
 type mergedWriter struct{ *instanceWriter }
@@ -44,6 +49,9 @@ func (w mergedWriter) writeLocal(ctx context.Context, p merge.Plan) error {
 }
 
 func (w mergedWriter) writeRemote(ctx context.Context, p merge.Plan) error {
+	// A Nacos that is about to be switched off holds its clients' writes with "100 Continue". Waiting
+	// for the timeout of each would delay the copying of its last changes.
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got1xxResponse: func(int, textproto.MIMEHeader) error { return errHeld }})
 	if p.Action != merge.CreateRemote {
 		return w.instanceWriter.writeRemote(ctx, p)
 	}
