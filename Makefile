@@ -272,7 +272,7 @@ packages-try: packages ## test installing, starting, upgrading and removing the 
 DEPLOY ?= alerts logrotate nginx checklist systemd container kubernetes kubelet wine
 .PHONY: deploy
 deploy: packages ## run the files in deploy/ and bin/ with nginx, systemd, Podman, Wine and others (needs root)
-	@status=0; for name in $(DEPLOY); do echo "-- $$name"; test/deploy/$$name.sh || status=1; done; exit $$status
+	@status=0; for name in $(filter-out $(DEPLOY_SKIP),$(DEPLOY)); do echo "-- $$name"; test/deploy/$$name.sh || status=1; done; exit $$status
 
 .PHONY: generate
 generate: ## regenerate the protobuf code (needs protoc)

@@ -35,6 +35,8 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - run: .ci/run ci-full # installs what is missing, then make ci-full
+        env:
+          DEPLOY_SKIP: kubelet # it needs cgroup v1, which hosted runners lack
       - run: make vulncheck
         if: ${{ !cancelled() }}
 

@@ -24,6 +24,7 @@ Usage: $0 [-n NAMESPACE] COMMAND STATEFULSET [HELM FLAGS]
 Variables: NACTOR_USER (nacos) and NACTOR_PASSWORD of an administrator; RELEASE (nactor), the name of
 Nactor's Helm release; DNS_WAIT (70), the seconds for which applications may use an old DNS answer;
 ERASE_NACOS=true, to switch although Nacos's embedded storage ends with its pods;
+DROP_POD_NAMES=true, to switch although the names of Nacos's pods end, because its Service is not headless;
 ABANDON_NACTOR=true, to go back without Nactor's services, because Nactor is down.
 END
     exit 2
@@ -305,7 +306,7 @@ check_unused() {
 }
 
 install() {
-    local env flags=() secured key zone service external=''
+    local env flags=() secured key zone external=''
     [[ $phase =~ ^(installed|returned)?$ ]] || die "the switch has begun, so change Nactor with helm upgrade"
     [ -n "$phase" ] || check_unused
     check_nacos
@@ -345,9 +346,6 @@ install() {
         jq -r '[(.items // [.])[].metadata.resourceVersion] | join("-")')")
     helm -n "$namespace" upgrade --install "$release" "$chart" -f "$tmp" "${flags[@]}" "$@" >/dev/null
     kube rollout status "statefulset/$name" --timeout=10m >/dev/null || die "the pods of $name are not ready. Repair that, and run this command again"
-    service=$(kube get statefulset "$nacos" -o 'jsonpath={.spec.serviceName}')
-    [[ -z $service || $(kube get service "$service" --ignore-not-found -o 'jsonpath={.spec.clusterIP}') =~ ^(None)?$ ]] ||
-        say "note: $service is not headless, so the switch cannot keep the name $nacos-0.$service. Applications must use $service"
     say "Nactor is ready, and no application uses it yet. Next: $0 -n $namespace switch $nacos"
 }
 
@@ -389,6 +387,9 @@ check() {
     [ -z "$ip" ] || die "these Services also select other pods than Nacos's, which would lose their traffic; narrow their selectors: $ip"
     ip=$(saved '.services[] | select(any(.spec.ports[].targetPort; type == "string")) | .metadata.name')
     [ -z "$ip" ] || die "give each targetPort as a number in these Services: $ip"
+    ip=$(nacos_pods | jq -r --argjson state "$state" '.[0].spec | select(.subdomain | IN($state.services[] | select(.spec.clusterIP != "None").metadata.name)) | "\(.hostname).\(.subdomain)"')
+    [ -z "$ip" ] || [ "${DROP_POD_NAMES:-}" = true ] ||
+        die "${ip#*.} is not headless, so the switch would end names such as $ip. Once all applications use ${ip#*.}, set DROP_POD_NAMES=true. Nothing was changed"
 }
 kinds() { if shares_database; then echo switches,services; else echo namespaces,users,permissions,switches,services; fi; }
 
@@ -408,12 +409,12 @@ copy_data() {
     if shares_database; then start_bridge --services '*'; else start_bridge; fi
 }
 
-# Open connections go on sending registrations and heartbeats to Nacos.
-# With a 503, Tomcat closes them, and the client's next attempt reaches Nactor.
-reject_registrations() {
+# Open connections go on sending registrations and heartbeats to Nacos. A 503 moves a connection to Nactor, but an SDK
+# may have more of them than attempts. So a registration gets "100 Continue", waits until Nacos ends, and is retried.
+hold_registrations() {
     ready_pods "$nacos" | to_ips | jq -Rc '{host: ., method: "PUT", path: "/v1/ns/operator/switches",
         query: {entry: "limitedUrlMap", debug: true,
-            value: ([("v1", "v2") as $v | ("?", "/beat") | "/nacos/\($v)/ns/instance\(.):503"] | join(","))}}' | fetch >/dev/null
+            value: ([("v1", "v2") as $v | ("?:100", "/beat:503") | "/nacos/\($v)/ns/instance\(.)"] | join(","))}}' | fetch >/dev/null
 }
 
 put_overrides() { jq -c 'select(.ephemeralOverrides != []) | {method: "POST", path: "/v1/core/ops/contents", query: {overwrite: true}, body: {service: del(.listed, .instances)}}' | fetch >/dev/null; }
@@ -424,10 +425,8 @@ hold_overrides() {
 }
 
 # What differs from the registration stays, until the application changes it. Dubbo's metadata only differs if it is outdated.
-# A mirrored instance behind the registration would count as such a change, so the bridge ends first.
 infer_overrides() {
-    stop_bridge
-    sleep 3 # its hidden instances go within a second, and no list shows them
+    stop_bridge # a mirrored instance is no registration
     services | jq -c "$JQ"'.ephemeralOverrides = [.listed | map(select(.ephemeral and .override and .inferred == null)) | group_by(address)[] |
         (map(.registered) | unique | length) as $twins | .[0] | .registered as $own | (.weight != $own.weight and $twins == 1) as $weight |
         (.override.metadata // {} | with_entries(select(.value != $own.metadata[.key])) |
@@ -470,10 +469,13 @@ switch() {
     fi
     say "switching"
     pods=$(nacos_pods | jq -r '.[].metadata.name')
-    [ "$phase" != switching ] || check_health false
+    if [ "$phase" = switching ]; then
+        if shares_database; then keep_reloading; fi
+        check_health false
+    fi
     point nactor "$name"
     if [ "$phase" = switching ] && [ "$(replicas "$nacos")" != 0 ]; then
-        await 60 "Nacos to reject registrations$give_up" reject_registrations
+        await 60 "Nacos to hold registrations$give_up" hold_registrations
         sleep 1 # its lists lag
         await_copied 60 remote "$give_up"
     fi
@@ -588,10 +590,10 @@ compare_configs() {
 # keep_reloading does that every second from a pod of Nacos, for as long as $tmp.reload exists and this script runs.
 keep_reloading() {
     : >"$tmp.reload"
-    # shellcheck disable=SC2086
+    # shellcheck disable=SC2046
     { echo "$token" && while [ -e "$tmp.reload" ] && kill -0 $$ && echo; do sleep 1; done; } 2>/dev/null |
         kube exec -i "$nacos-0" -c "$(container)" -- sh -c 'read -r t; while read -r _; do for ip; do
-            echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --noproxy "*" -X POST "http://$ip:8848/nacos/v1/cs/ops/localCache"; done; done' - $ips >/dev/null 2>&1 &
+            echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --noproxy "*" -X POST "http://$ip:8848/nacos/v1/cs/ops/localCache"; done; done' - $(nacos_ips) >/dev/null 2>&1 &
 }
 
 has_restarted() {

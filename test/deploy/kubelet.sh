@@ -6,7 +6,7 @@
 release=$(grep -v '^#' test/update/last-release.txt)
 
 if [ -z "${work:-}" ]; then
-    [ -d /sys/fs/cgroup/memory ] || CI='' skip "the lab is written for cgroup v1"
+    [ -d /sys/fs/cgroup/memory ] || skip "the lab needs cgroup v1; DEPLOY_SKIP=kubelet leaves it out"
     [ -x target/.kubernetes/usr/bin/containerd ] || skip "the kubelet is not installed; .ci/run installs it"
     need nft gcc git python3 openssl pgrep mariadbd mariadb-dump
     work=$(mktemp -d)
@@ -36,26 +36,32 @@ export TOKEN='' NACTOR_PASSWORD=made-up-password-1 DNS_WAIT=42
 api() { request -X "$1" "http://$server:8848/nacos/v1$2&accessToken=$TOKEN"; }
 rolled_out() { kubectl rollout status "statefulset/$1" --timeout=5m >/dev/null; }
 replace() { "$root/deploy/kubernetes/replace-nacos.sh" "$1" nacos "${@:2}"; }
-# interrupt COMMAND PATTERN kills the script when it prints that.
-interrupt() {
+# signal SIGNAL COMMAND PATTERN signals the script when it prints that.
+signal() {
     : >replace.out
-    "$root/deploy/kubernetes/replace-nacos.sh" "$1" nacos 2>replace.out &
-    until grep -q "$2" replace.out; do kill -0 $! && sleep 0.2 || return; done
-    kill -KILL $!
+    "$root/deploy/kubernetes/replace-nacos.sh" "$2" nacos 2>replace.out &
+    until grep -q "$3" replace.out; do kill -0 $! && sleep 0.2 || return; done
+    kill "-$1" $!
+}
+interrupt() {
+    signal KILL "$@"
     wait $! 2>/dev/null || true
 }
 install() { replace install --set "image.tag=next,$small" "$@"; }
 
-# start_load NAME...: the first application gets the weight 5, and the second goes offline.
+# start_load NAME...
 start_load() {
     server=$1 names=("$@")
     python3 "$root/test/deploy/load.py" "$@" >load.out 2>&1 &
     load=$!
     eventually lists "1=1 2=1 3=1"
+    seen=$(wc -l <load.out)
+}
+# override: the first application gets the weight 5, and the second goes offline.
+override() {
     api PUT '/ns/instance?serviceName=orders&ip=127.0.0.1&port=1&weight=5' >/dev/null
     api PUT '/ns/instance?serviceName=orders&ip=127.0.0.1&port=2&enabled=false' >/dev/null
     expect "1=5 3=1"
-    seen=$(wc -l <load.out)
 }
 lists() { [ "$(grep ^round load.out | tail -n 12 | grep -c " $1 at")" = 12 ]; }
 expect() { eventually lists "$1" && echo "$1" >want.new && mv want.new want; }
@@ -84,6 +90,7 @@ scene_upgrade() {
     helm install nactor released/deploy/helm/nactor --set "image.tag=released,$small" >helm.out
     rolled_out nactor
     start_load nactor nactor.default.svc.cluster.local "$(kubectl get service nactor -o 'jsonpath={.spec.clusterIP}')"
+    override
     publish nactor:8848 kept
     step "  from the last release"
     helm upgrade nactor "$root/deploy/helm/nactor" --reuse-values --set image.tag=next >helm.out
@@ -142,6 +149,7 @@ start_database() {
 scene_replace() {
     start_database
     start_nacos database=nacos
+    override
     original=$(original_services)
 
     step "  refusals change nothing"
@@ -225,11 +233,12 @@ scene_replace() {
 scene_standalone() {
     start_database
     start_nacos database=alone,standalone=true
+    override
     step "  refusals"
     install --set-json 'extraEnv=[{"name": "NACOS_AUTH_SYSTEM_TYPE", "value": "ldap"}]' 2>replace.out
     rejects 'checks passwords with nacos, and Nactor with ldap' replace switch
     install 2>replace.out
-    grep -q 'cannot keep the name nacos-0.nacos-cs' replace.out
+    rejects 'such as nacos-0.nacos-cs' replace switch
     helm get values nactor | grep -c 'serverTimezone=%2B0800' >/dev/null
     kubectl label pod nacos-0 nactor-0 umbrella=all >/dev/null
     kubectl create service clusterip all --tcp=80 --dry-run=client -o json | jq '.spec.selector = {umbrella: "all"}' | kubectl create -f - >/dev/null
@@ -237,7 +246,7 @@ scene_standalone() {
     kubectl delete service all >/dev/null
 
     step "  there, and a rollback that is given up"
-    replace switch 2>replace.out
+    DROP_POD_NAMES=true replace switch 2>replace.out
     interrupt back 'waiting for the applications'
     renumber 1 2
     replace switch 2>replace.out
@@ -261,7 +270,10 @@ scene_embedded() {
     api POST '/cs/configs?dataId=old&group=g&content=kept' >/dev/null
     install 2>replace.out
     rejects ERASE_NACOS replace switch
-    ERASE_NACOS=true replace switch 2>replace.out
+    ERASE_NACOS=true signal STOP switch 'waiting .* for DNS'
+    override # after the import, which gets overrides from a Nactor but not from Java
+    kill -CONT $!
+    wait $!
     rejects 'embedded storage' replace back
     replace remove 2>replace.out
     saw_no 'failed|wrong'
