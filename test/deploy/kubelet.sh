@@ -110,13 +110,16 @@ scene_upgrade() {
     stop_load
 }
 
-# start_nacos VALUES
-start_nacos() {
+# install_nacos VALUES
+install_nacos() {
     mkdir -p nacos/templates
     printf 'apiVersion: v2\nname: nacos\nversion: 1.0.0\n' >nacos/Chart.yaml
     cp "$root/test/deploy/nacos.yaml" nacos/templates
     helm install nacos ./nacos --set "key=$(openssl rand -hex 32),password=$NACTOR_PASSWORD,$1" >helm.out
     rolled_out nacos
+}
+start_nacos() {
+    install_nacos "$1"
     server=nacos-cs
     TOKEN=
     [ "$1" = database= ] || eventually log_in
@@ -282,10 +285,28 @@ scene_embedded() {
     stop_load
 }
 
-for scene in ${SCENES:-upgrade replace standalone embedded}; do
+scene_unsupported() {
+    install_nacos database=,standalone=true
+    kubectl set env statefulset/nacos NACTOR_AS_VERSION=1.4.2 >/dev/null
+    rolled_out nacos
+    rejects 'reports 1.4.2' install
+    # Nacos 3 has no version at that path.
+    kubectl patch statefulset nacos -p '{"spec": {"template": {"spec": {"containers": [{"name": "nacos", "readinessProbe": null, "command": ["sleep", "600"]}],
+        "terminationGracePeriodSeconds": 1}}}}' >/dev/null
+    rolled_out nacos
+    rejects 'reports no version' install
+    kubectl set image pod/nacos-0 nacos=nactor:missing >/dev/null
+    eventually kubectl wait --for=jsonpath='{.status.availableReplicas}'=0 statefulset/nacos --timeout=0
+    rejects 'not all pods of nacos are ready' install
+    helm uninstall nacos --wait >helm.out
+    [ -z "$(kubectl get configmap/nacos-replaced secret/nactor statefulset/nactor --ignore-not-found -o name)" ]
+}
+
+for scene in ${SCENES:-upgrade replace standalone embedded unsupported}; do
     step "$scene"
     "scene_$scene"
-    helm uninstall nactor >helm.out
+    helm uninstall nactor --ignore-not-found >helm.out
+    kubectl delete configmap nacos-replaced --ignore-not-found >/dev/null
     kubectl delete pods,pvc,secrets --all --grace-period=1 >/dev/null
     kubectl delete services -l app.kubernetes.io/name=nactor >/dev/null
 done
