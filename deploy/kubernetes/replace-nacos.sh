@@ -417,6 +417,16 @@ hold_registrations() {
             value: ([("v1", "v2") as $v | ("?:100", "/beat:503") | "/nacos/\($v)/ns/instance\(.)"] | join(","))}}' | fetch >/dev/null
 }
 
+# A 2.x client fails requests while it replaces a broken connection, but not if it is sent away.
+# Naming clients must stay, because Nacos would push lists without their instances.
+move_config_clients() {
+    local host
+    for host in $(ready_pods "$nacos" | to_ips); do
+        jq -n --arg host "$host" '{$host, path: "/v2/core/loader/current"}' | request | jq -c --arg host "$host" '.body[]?.metaInfo? |
+            select(.labels.module == "config") | {$host, path: "/v2/core/loader/reloadClient", query: {connectionId}}' | request >/dev/null
+    done
+}
+
 put_overrides() { jq -c 'select(.ephemeralOverrides != []) | {method: "POST", path: "/v1/core/ops/contents", query: {overwrite: true}, body: {service: del(.listed, .instances)}}' | fetch >/dev/null; }
 
 # Nacos does not show which values operators have set. So all are held until the clients have registered theirs.
@@ -475,6 +485,7 @@ switch() {
     fi
     point nactor "$name"
     if [ "$phase" = switching ] && [ "$(replicas "$nacos")" != 0 ]; then
+        move_config_clients
         await 60 "Nacos to hold registrations$give_up" hold_registrations
         sleep 1 # its lists lag
         await_copied 60 remote "$give_up"
