@@ -436,11 +436,12 @@ hold_overrides() {
 
 # What differs from the registration stays, until the application changes it. Dubbo's metadata only differs if it is outdated.
 infer_overrides() {
-    stop_bridge # a mirrored instance is no registration
+    say "waiting for the applications"
+    await 120 "the instances of these services to register; to drop them, run kubectl exec $via -- target/nactor bridge stop" bridge_is '(.there // 0) == 0'
     services | jq -c "$JQ"'.ephemeralOverrides = [.listed | map(select(.ephemeral and .override and .inferred == null)) | group_by(address)[] |
-        (map(.registered) | unique | length) as $twins | .[0] | .registered as $own | (.weight != $own.weight and $twins == 1) as $weight |
-        (.override.metadata // {} | with_entries(select(.value != $own.metadata[.key])) |
-            if $twins > 1 or has("timestamp") or has("dubbo.metadata.revision") then {} else . end) as $metadata |
+        map(.registered) as $twins | .[0] | .registered as $own | (.weight != $own.weight and all($twins[]; .weight == $own.weight)) as $weight |
+        (.override.metadata // {} | with_entries(.key as $key | select(.value != $own.metadata[$key] and all($twins[]; .metadata[$key] == $own.metadata[$key]))) |
+            if has("timestamp") or has("dubbo.metadata.revision") then {} else . end) as $metadata |
         address + {weight, enabled, $metadata, inheritsWeight: ($weight | not), inheritsEnabled: (.enabled == $own.enabled),
             guesses: [(select($weight) | "weight", "=\($own.weight + 0)"), ($metadata | keys[] | "metadata.\(.)", ($own.metadata[.] | if . then "=\(.)" else "" end))]}]' |
         put_overrides
@@ -467,7 +468,7 @@ switch() {
         await_copied 900 remote
         compare_lists "$(nacos_ips | sed -n 1p)" '.ip, .port' # Nacos's own nodes and pushes can disagree on the rest
         hold_overrides
-        state=$(echo '{"path": "/v1/ns/operator/switches"}' | fetch | jq -c --argjson state "$state" '$state + {healthCheckEnabled}')
+        state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch | jq -c --argjson state "$state" '$state + {healthCheckEnabled}')
         set_phase switching
     else
         log_in localhost
@@ -496,8 +497,6 @@ switch() {
     [ -z "$pods" ] || kube delete pods $pods --grace-period=1 --ignore-not-found --wait=false >/dev/null
     await 120 "the pods of $nacos to end" is_gone
     if [ "$phase" = switching ]; then
-        say "waiting for the applications"
-        await 120 "the instances of these services to register; to drop them, run kubectl exec $via -- target/nactor bridge stop" bridge_is '(.there // 0) == 0'
         infer_overrides
         check_health "$(saved .healthCheckEnabled)"
     fi
@@ -631,6 +630,8 @@ move_clients() {
 abandon() {
     kube scale statefulset "$name" --replicas=0 >/dev/null # its clients and its bridge must leave
     restore_headless
+    # Only a restart ends hold_registrations.
+    [ "$phase" != switching ] || is_gone || nacos_pods | jq '.[]' | kube delete -f - --ignore-not-found >/dev/null
     write_hosts '' 2>/dev/null || true # a pod that starts later has no such lines
     kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
     await 900 "the pods of $nacos" is_ready "$nacos"

@@ -74,6 +74,9 @@ saw_no() {
     seen=$(wc -l <load.out)
 }
 
+# all_respond: no name leads to a stopped pod any more.
+all_respond() { for _ in $(seq 20); do for name in "${names[@]}"; do ready "$name:8848" || return; done; done; }
+
 stop_load() { kill "$load" && rm want; }
 
 # A database has a version for each acknowledged write. Embedded storage keeps only the last 100.
@@ -197,6 +200,7 @@ scene_replace() {
     saw_no 'failed|wrong'
     kubectl set image pod/nactor-0 nactor=nactor:missing >/dev/null
     eventually kubectl wait --for=condition=Ready=false pod/nactor-0 --timeout=0
+    eventually all_respond
     saw_no wrong # like a crash, that fails requests
     replace back 2>replace.out
     saw_no 'failed|wrong'
@@ -265,6 +269,11 @@ scene_standalone() {
     rejects ABANDON_NACTOR replace back
     ABANDON_NACTOR=true replace back 2>replace.out
     [ "$(api GET '/cs/configs?dataId=last&group=g')" = kept ]
+    # Nactor may fail while Nacos holds registrations.
+    kubectl patch configmap nacos-replaced -p '{"data": {"phase": "switching"}}' >/dev/null
+    api PUT '/ns/operator/switches?entry=limitedUrlMap&debug=true&value=/nacos/v1/ns/instance:503' >/dev/null
+    ABANDON_NACTOR=true replace back 2>replace.out
+    eventually renumber 2 3
     helm uninstall nacos --wait >helm.out
 }
 
