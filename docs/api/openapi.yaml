@@ -9154,7 +9154,7 @@ components:
         override: {$ref: '#/components/schemas/InstanceValues'}
         registered: {$ref: '#/components/schemas/InstanceValues'}
         keptUntil: {type: integer, description: The Unix time in ms until which its drain outlives it.}
-        inferred: {type: array, items: {type: string}, description: 'The fields of `override` that were guessed when Nacos was replaced: `weight` or `metadata.KEY`.'}
+        inferred: {type: array, items: {type: string}, description: 'The fields of `override` that were guessed when Nacos was replaced: `weight`, `enabled` or `metadata.KEY`.'}
       additionalProperties: false
     InstanceValues:
       type: object

@@ -56,7 +56,7 @@ type Patch struct {
 	Enabled  *bool
 	Healthy  *bool
 	Metadata *Metadata
-	// Guesses, if any, say that Weight and Metadata are inferred. They only add to the override.
+	// Guesses, if any, say that the other fields are inferred. They only add to the override.
 	Guesses Guesses
 	// KeptUntil, unless 0, sets [Override.KeptUntil]. If the instance has gone, its offline override will do.
 	KeptUntil int64

@@ -14,23 +14,32 @@ type Guess struct {
 	First string // see [Field.Of]
 }
 
-// Field names the weight of an instance, or a key of its metadata. The names are stored.
+// Field names the weight of an instance, whether it is online, or a key of its metadata. The names are stored.
 type Field string
 
-// WeightField is the weight.
-const WeightField Field = "weight"
+// The fields other than metadata.
+const (
+	WeightField  Field = "weight"
+	EnabledField Field = "enabled"
+)
 
 const metadataPrefix = "metadata."
 
 // MetadataField returns the field of a metadata key.
 func MetadataField(key string) Field { return Field(metadataPrefix + key) }
 
+// IsMetadata reports whether the field is a key of the metadata.
+func (f Field) IsMetadata() bool { return strings.HasPrefix(string(f), metadataPrefix) }
+
 func (f Field) key() string { return strings.TrimPrefix(string(f), metadataPrefix) }
 
 // Of returns the value of the field in an instance, after a "=", or "" if it has none.
 func (f Field) Of(in *Instance) string {
-	if f == WeightField {
+	switch f {
+	case WeightField:
 		return "=" + strconv.FormatFloat(in.Weight, 'g', -1, 64)
+	case EnabledField:
+		return "=" + strconv.FormatBool(in.Enabled)
 	}
 	if value, ok := in.Metadata.Get(f.key()); ok {
 		return "=" + value
@@ -88,11 +97,13 @@ func (i *Instance) MayBeCopy() bool {
 
 // Sets reports whether the override decides a field. o may be nil.
 func (o *Override) Sets(f Field) bool {
-	if o == nil {
+	switch {
+	case o == nil:
 		return false
-	}
-	if f == WeightField {
+	case f == WeightField:
 		return !o.InheritsWeight
+	case f == EnabledField:
+		return !o.InheritsEnabled
 	}
 	_, ok := o.Metadata.Get(f.key())
 	return ok
@@ -107,7 +118,9 @@ func (o *Override) WithGuesses(p Patch) Override {
 		switch {
 		case g.Field == WeightField && p.Weight != nil:
 			out.Weight, out.InheritsWeight = *p.Weight, false
-		case g.Field != WeightField && p.Metadata != nil:
+		case g.Field == EnabledField && p.Enabled != nil:
+			out.Enabled, out.InheritsEnabled = *p.Enabled, false
+		case g.Field.IsMetadata() && p.Metadata != nil:
 			value, _ := p.Metadata.Get(g.Field.key())
 			out.Metadata = out.Metadata.Merge(Metadata{{g.Field.key(), value}})
 		}
@@ -121,7 +134,7 @@ func (o *Override) YieldTo(registered *Instance, mayBeCopy bool) *Override {
 	for _, g := range o.Guesses {
 		value := g.Field.Of(registered)
 		asAtFirst := slices.Contains(o.Guesses, Guess{g.Field, value})
-		asCopied := mayBeCopy && value == g.Field.Of(&Instance{Weight: o.Weight, Metadata: o.Metadata})
+		asCopied := mayBeCopy && value == g.Field.Of(&Instance{Weight: o.Weight, Enabled: o.Enabled, Metadata: o.Metadata})
 		if !asAtFirst && !asCopied {
 			o = o.without(g.Field)
 		}
@@ -132,9 +145,12 @@ func (o *Override) YieldTo(registered *Instance, mayBeCopy bool) *Override {
 func (o *Override) without(f Field) *Override {
 	out := *o
 	out.Guesses = o.Guesses.Without(func(other Field) bool { return other == f })
-	if f == WeightField {
+	switch f {
+	case WeightField:
 		out.InheritsWeight = true
-	} else {
+	case EnabledField:
+		out.InheritsEnabled = true
+	default:
 		out.Metadata = o.Metadata.Without(Metadata{{Key: f.key()}})
 	}
 	return &out

@@ -231,7 +231,7 @@ func (r *replacement) printSummary(pause time.Duration) {
 			pause.Seconds(), clock(r.killedAt.Add(time.Second)), clock(r.plan.Origin.At.Add(-listLag)), clock(r.plan.Began))
 	}
 	if r.hasServices() {
-		fmt.Fprintf(r.Out, "Weights and metadata that applications now register differently are kept as inferred overrides. In a minute, list them:\n"+
+		fmt.Fprintf(r.Out, "Values that applications now register differently are kept as inferred overrides. In a minute, list them:\n"+
 			"  nactor events --kind %s --server %s\n", events.OverrideInferred, r.Config.Self())
 	}
 	if r.plan.Origin.OldTokenKey {

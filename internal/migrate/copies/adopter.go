@@ -165,12 +165,17 @@ func (a *Adopter) write(ctx context.Context, t target, cmd naming.Command) (ok b
 // is outdated, and pinning its metadata would break calls.
 var revisionKeys = []string{"timestamp", "dubbo.metadata.revision"}
 
-// edits returns the weight and metadata that all copies at an address have, and a registration lacks.
+// edits returns the values that all copies at an address have, and a registration lacks.
 func edits(copied, registered []*naming.Instance) naming.Patch {
 	first := copied[0]
 	patch := naming.Patch{Addr: first.Addr(), Guesses: guessesAbout(naming.WeightField, copied, registered)}
 	if patch.Guesses != nil {
 		patch.Weight = new(first.Weight)
+	}
+	if first.Enabled && offline(registered) { // it starts offline, and a deployment script brings it online
+		if found := guessesAbout(naming.EnabledField, copied, registered); found != nil {
+			patch.Enabled, patch.Guesses = new(true), append(patch.Guesses, found...)
+		}
 	}
 	var metadata naming.Metadata
 	var guesses naming.Guesses

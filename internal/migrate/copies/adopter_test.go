@@ -46,6 +46,9 @@ func (r *recorder) Do(_ context.Context, _ naming.Key, cmd naming.Command) (nami
 		if c.Weight != nil {
 			text += fmt.Sprint(" ", *c.Weight)
 		}
+		if c.Enabled != nil {
+			text += fmt.Sprint(" enabled=", *c.Enabled)
+		}
 		if c.Metadata != nil {
 			text += fmt.Sprint(" ", *c.Metadata)
 		}
@@ -107,7 +110,7 @@ func TestFirstRegistrationRevealsTheOverride(t *testing.T) {
 		"metadata":            {list{instance(1, "a", "1", "b", "2")}, list{instance(1, "a", "1")}, []string{"override [{b 2}]", "await peers", "publish"}},
 		"drained":             {list{disabled}, list{instance(1)}, []string{"publish"}},
 		"offline by itself":   {list{disabled}, list{disabled}, []string{"publish", "naming.Reset"}},
-		"going offline":       {list{instance(1)}, list{disabled}, []string{"publish"}},
+		"brought online":      {list{instance(1)}, list{disabled}, []string{"override enabled=true", "await peers", "publish"}},
 		"batch at an address": {twins, twins, []string{"publish"}},
 		"restarted Dubbo":     {list{instance(1, "a", "1", "timestamp", "1")}, list{instance(1, "a", "2", "timestamp", "2")}, []string{"publish"}},
 	} {

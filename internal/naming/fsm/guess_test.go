@@ -105,3 +105,38 @@ func TestGuessOutlastsAMirroredInstance(t *testing.T) {
 		t.Errorf("got %+v, want the application's instance with the weight 5", got[0])
 	}
 }
+
+// An application registers as offline, and Nacos listed it as online.
+func TestGuessedOnlineState(t *testing.T) {
+	addr := inst("1", true).Addr()
+	version := uint64(0)
+	publish := func(node string, enabled bool) naming.Command {
+		in := inst("1", true)
+		in.Enabled = enabled
+		version++
+		return naming.Publish{Publication: naming.NewPublication(&naming.Client{ID: "c", Node: node}, naming.Version{Time: version}, []*naming.Instance{in})}
+	}
+	guess := naming.Patch{Addr: addr, Enabled: new(true), Guesses: naming.GuessesOf([]string{"enabled", "=false"})}
+	start := []naming.Command{publish(naming.CopyProcess, true), guess, publish("", false)}
+	drain := naming.Patch{Addr: addr, Enabled: new(false)}
+	for name, tt := range map[string]struct {
+		then   []naming.Command
+		online bool
+	}{
+		"same registration":            {[]naming.Command{publish("", false)}, true},
+		"edited metadata":              {[]naming.Command{naming.Patch{Addr: addr, Metadata: new(md("v", "1"))}}, true},
+		"online and offline by itself": {[]naming.Command{naming.EditMetadata{Metadata: md("k", "1")}, publish("", true), publish("", false)}, false},
+		"a drain is no guess":          {[]naming.Command{drain, publish("", true)}, false},
+	} {
+		s := New(naming.V2, key)
+		for _, cmd := range append(start[:3:3], tt.then...) {
+			if e := s.Step(at(0), cmd); e.Err != nil {
+				t.Fatal(e.Err)
+			}
+			s.Step(at(0), naming.Tick{})
+		}
+		if got := s.Instances()[0].Enabled; got != tt.online {
+			t.Errorf("%s: online is %t, want %t", name, got, tt.online)
+		}
+	}
+}

@@ -74,10 +74,11 @@ func (t *step) patch(c naming.Patch) {
 		if c.Enabled != nil {
 			o.Enabled = *c.Enabled
 			o.InheritsEnabled = o.Enabled && !slices.ContainsFunc(at, (*naming.Instance).RegisteredOffline) && !onlyMirrored(at)
+			o.Guesses = o.Guesses.Without(func(f naming.Field) bool { return f == naming.EnabledField })
 		}
 		if c.Metadata != nil {
 			o.Metadata = *c.Metadata
-			o.Guesses = o.Guesses.Without(func(f naming.Field) bool { return f != naming.WeightField })
+			o.Guesses = o.Guesses.Without(naming.Field.IsMetadata)
 		}
 		if c.Healthy != nil {
 			healthy = *c.Healthy
@@ -131,7 +132,7 @@ func (t *step) reset(c naming.Reset) {
 // editMetadata sets or removes metadata keys of the targets, or of every instance. Keys from the
 // registration itself can be removed only in 1.x.
 func (t *step) editMetadata(c naming.EditMetadata) {
-	edited := &naming.Override{InheritsWeight: true, Metadata: c.Metadata}
+	edited := &naming.Override{InheritsWeight: true, InheritsEnabled: true, Metadata: c.Metadata}
 	edit := func(i int) {
 		in := t.instances[i]
 		o := t.editBase(in)
