@@ -167,9 +167,10 @@ set_phase() {
         --from-literal=original="$state" --dry-run=client -o yaml | kube apply -f - >/dev/null
 }
 
-bridge_is() { nactor bridge status --json | jq -e "(.data // .) | if $1 then true else \"\(.problem // .remain // \"\")\" | halt_error(1) end" >/dev/null; }
+bridge_is() { nactor bridge status --json | jq -e "(.data // .) | if $1 then true else \"\(${2:-.problem} // \"\")\" | halt_error(1) end" >/dev/null; }
+set_bridge() { nactor bridge start --merge-persistent --to "$(nacos_ips | sed 's|.*|http://&:8848|' | paste -sd, -)" ${token:+--user "$user"} "$@" >/dev/null; }
 start_bridge() {
-    nactor bridge start --merge-persistent --to "$(nacos_ips | sed 's|.*|http://&:8848|' | paste -sd, -)" ${token:+--user "$user"} "$@" >/dev/null
+    set_bridge "$@"
     await 300 "the bridge to connect" bridge_is '.on and .problem == null'
 }
 stop_bridge() { nactor bridge stop --force >/dev/null; }
@@ -188,6 +189,9 @@ has_copied() {
     jq -c '.[:5]' <<<"$left"
     [ "$left" = '[]' ]
 }
+
+# No push shows offline instances, so the bridge polls for them.
+has_synced() { echo '{"method": "POST", "path": "/v1/core/ops/bridge/verify", "body": {"selectedOnly": true, "syncFirst": true}, "timeout": 900}' | fetch >/dev/null; }
 
 # import_data KINDS FLAGS... leaves its report in $tmp. Exit code 6 also stands for what Nacos does not reveal.
 import_data() {
@@ -363,7 +367,7 @@ check() {
         ours=$(login_type localhost "$via" nactor) && theirs=$(login_type "$ip" "$nacos-0" "$(container)")
         [ "$ours" = "$theirs" ] || die "Nacos checks passwords with $theirs, and Nactor with $ours: make Nactor's the same, with extraEnv in its chart (docs/authentication.md)"
     fi
-    [[ $(nactor bridge start --help) = *--merge-persistent* ]] || die "Nactor's image is older than this script: install one of the same version"
+    [[ $(nactor bridge start --help) = *--take-over* ]] || die "Nactor's image is older than this script: install one of the same version"
     log_in "$ip"
     nactor bridge status >/dev/null 2>&1 ||
         die "Nactor rejects Nacos's token of $user. It needs Nacos's token key, and $user must be an administrator of both. $PUBLIC_KEY"
@@ -406,7 +410,7 @@ copy_data() {
     dump services | jq -c "$JQ"'{method: "DELETE", path: "/v1/ns/service", query: key}' | request >/dev/null # an import does not reset settings
     import_data "$(kinds)"
     forget # the bridge could not tell which imported instances Nacos has deleted since
-    if shares_database; then start_bridge --services '*'; else start_bridge; fi
+    if shares_database; then start_bridge --take-over --services '*'; else start_bridge --take-over; fi
 }
 
 # Open connections go on sending registrations and heartbeats to Nacos. A 503 moves a connection to Nactor, but an SDK
@@ -427,24 +431,14 @@ move_config_clients() {
     done
 }
 
-put_overrides() { jq -c 'select(.ephemeralOverrides != []) | {method: "POST", path: "/v1/core/ops/contents", query: {overwrite: true}, body: {service: del(.listed, .instances)}}' | fetch >/dev/null; }
-
-# Nacos does not show which values operators have set. So all are held until the clients have registered theirs.
-hold_overrides() {
-    services | jq -c "$JQ"'.ephemeralOverrides = [.listed[] | select(.ephemeral) | address + {weight, enabled, metadata, inheritsEnabled: .enabled}]' | put_overrides
-}
-
-# What differs from the registration stays, until the application changes it. Dubbo's metadata only differs if it is outdated.
-infer_overrides() {
+# An instance that has not come back in time has stopped, if another one of its service has come back.
+await_applications() {
+    local end
     say "waiting for the applications"
-    await 120 "the instances of these services to register; to drop them, run kubectl exec $via -- target/nactor bridge stop" bridge_is '(.there // 0) == 0'
-    services | jq -c "$JQ"'.ephemeralOverrides = [.listed | map(select(.ephemeral and .override and .inferred == null)) | group_by(address)[] |
-        map(.registered) as $twins | .[0] | .registered as $own | (.weight != $own.weight and all($twins[]; .weight == $own.weight)) as $weight |
-        (.override.metadata // {} | with_entries(.key as $key | select(.value != $own.metadata[$key] and all($twins[]; .metadata[$key] == $own.metadata[$key]))) |
-            if has("timestamp") or has("dubbo.metadata.revision") then {} else . end) as $metadata |
-        address + {weight, enabled, $metadata, inheritsWeight: ($weight | not), inheritsEnabled: (.enabled == $own.enabled),
-            guesses: [(select($weight) | "weight", "=\($own.weight + 0)"), ($metadata | keys[] | "metadata.\(.)", ($own.metadata[.] | if . then "=\(.)" else "" end))]}]' |
-        put_overrides
+    end=$((SECONDS + 30 + $(services | jq -s '[0, (.[].listed[].metadata."preserved.heart.beat.interval" | tonumber? / 1000)] | [max, 90] | min | floor')))
+    until bridge_is '.there == 0' 2>/dev/null || [ $SECONDS -ge $end ]; do sleep 1; done
+    await 90 "these services to register; if they have stopped, run kubectl -n $namespace exec $via -- target/nactor bridge stop" bridge_is '.onlyThere == null' .onlyThere
+    # No registration may end an offline state.
     services | jq -c "$JQ"'key as $key | .listed[] | select(.ephemeral or .enabled or .override | not) |
         {method: "PATCH", path: "/v1/ns/instance", query: ($key + address + {ephemeral, enabled})}' | request >/dev/null # it may be gone
 }
@@ -465,15 +459,15 @@ switch() {
             say "waiting $dns_wait s for DNS caches"
             sleep $((began + dns_wait > SECONDS ? began + dns_wait - SECONDS : 0))
         fi
+        await 900 "the bridge to sync" has_synced
         await_copied 900 remote
         compare_lists "$(nacos_ips | sed -n 1p)" '.ip, .port' # Nacos's own nodes and pushes can disagree on the rest
-        hold_overrides
         state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch | jq -c --argjson state "$state" '$state + {healthCheckEnabled}')
         set_phase switching
     else
         log_in localhost
         if [ "$phase" = returning ]; then # some applications are on Nacos, and the bridge runs
-            hold_overrides
+            set_bridge --take-over --services '*' || say "going on without the edits that were made in Nacos"
             set_phase switching
         fi
         use_aliases # an upgrade of Nacos's release restores its selectors
@@ -497,7 +491,7 @@ switch() {
     [ -z "$pods" ] || kube delete pods $pods --grace-period=1 --ignore-not-found --wait=false >/dev/null
     await 120 "the pods of $nacos to end" is_gone
     if [ "$phase" = switching ]; then
-        infer_overrides
+        await_applications
         check_health "$(saved .healthCheckEnabled)"
     fi
     stop_bridge
@@ -652,7 +646,7 @@ back() {
     if [ "$phase" = switching ] || [ "$phase" = nactor ]; then
         if [ "$(replicas "$nacos")" != 0 ] || ! is_gone; then die "Nacos has pods: stop them first, with the command switch"; fi
         if [ "$phase" = switching ]; then
-            infer_overrides
+            await_applications
             check_health "$(saved .healthCheckEnabled)"
         fi
         stop_bridge

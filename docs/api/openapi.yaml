@@ -4523,7 +4523,7 @@ paths:
       operationId: verifyBridge
       tags: [core]
       summary: Compares this server with the remote server of a bridge.
-      description: It changes nothing. Without `to`, the remote server is that of the running bridge.
+      description: It changes nothing without `syncFirst`. Without `to`, the remote server is that of the running bridge.
       requestBody:
         content:
           application/json:
@@ -4536,6 +4536,7 @@ paths:
                 grpcTls: {type: boolean}
                 also: {type: array, items: {type: string}, description: Namespaces that the remote server may not reveal.}
                 selectedOnly: {type: boolean, description: Skips what the bridge's filters exclude.}
+                syncFirst: {type: boolean, description: Has the running bridge sync everything before the comparison.}
             example: {also: [dev]}
       responses:
         '200':
@@ -9293,6 +9294,7 @@ components:
         password: {type: string}
         grpcTls: {type: boolean, description: Whether the remote gRPC port requires TLS.}
         mergePersistent: {type: boolean, description: Syncs persistent instances like configs.}
+        takeOver: {type: boolean, description: Keeps the values that the remote server lists as overrides when an application first registers here.}
         namespaces: {type: array, items: {type: string}, description: Limits the bridge to these; `*` is a wildcard.}
         groups: {type: array, items: {type: string}}
         services: {type: array, items: {type: string}}
@@ -9370,12 +9372,14 @@ components:
         groups: {type: array, items: {type: string}}
         services: {type: array, items: {type: string}}
         mergePersistent: {type: boolean}
+        takeOver: {type: boolean}
         leader: {type: string, description: 'Address of the bridge leader, which has the full status. Omitted if it is this node.'}
         version: {type: string, description: Version that the remote server reports.}
         problem: {type: string, description: Why the two sides are out of sync. Omitted if they are in sync.}
         here: {type: integer, description: Number of locally registered instances.}
         there: {type: integer, description: Number of instances registered only on the remote server.}
         remain: {type: array, items: {type: string}, description: Up to 100 services that those remote instances belong to.}
+        onlyThere: {type: array, items: {type: string}, description: Up to 100 services that have no other instances.}
         configurations: {type: integer, description: Number of configs that are in sync.}
         conflicts: {type: array, items: {type: string}, description: 'Configs that changed on both sides, and which change won.'}
         missing: {type: integer, description: Number of configs that disappeared from the remote server all at once. They are kept locally until an operator decides.}

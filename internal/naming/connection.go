@@ -61,6 +61,14 @@ func MirrorClient(process string) *Client { return &Client{ID: mirrorPrefix + pr
 // that registration ends.
 func (c *Client) IsMirror() bool { return c != nil && strings.HasPrefix(c.ID, mirrorPrefix) }
 
+// Unmirror returns the command that removes a mirrored instance, with the rest of its publication.
+func Unmirror(in *Instance) Command {
+	if in.Published() {
+		return Publish{Publication: &Publication{Client: in.Client, Version: in.Version}}
+	}
+	return Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID}
+}
+
 // Connections is how a server with long-lived client connections reports them to the registry.
 type Connections interface {
 	// Connect adds a client. The caller must close the result when the connection ends.

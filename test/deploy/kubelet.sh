@@ -181,12 +181,15 @@ scene_replace() {
     interrupt switch 'waiting .* for DNS'
     renumber 1 2
     interrupt switch '= switching'
+    rm want
+    api PUT '/ns/instance?serviceName=orders&ip=127.0.0.1&port=3&weight=7' >/dev/null
+    expect "1=5 3=7"
     replace switch 2>replace.out
     saw_no 'failed|wrong'
     persistent_are '[2]'
     kubectl exec -i nactor-0 -- target/nactor login <<<"$NACTOR_PASSWORD" >login.out 2>&1
     kubectl exec nactor-0 -- target/nactor service show orders --json >service.out
-    [ "$(jq -c '[.. | objects | select(.override) | [.port, .inferred]]' service.out)" = '[[1,["weight"]],[2,null]]' ]
+    [ "$(jq -c '[.. | objects | select(.override and .port < 3) | [.port, .inferred]]' service.out)" = '[[1,["weight"]],[2,null]]' ]
 
     step "  back, with what has changed since, after interruptions, and with a pod down"
     renumber 2 3

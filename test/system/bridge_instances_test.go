@@ -227,3 +227,29 @@ func TestBridgeMergesPersistentInstances(t *testing.T) {
 		t.Errorf("the local server lists %q, want 4 and 5", got)
 	}
 }
+
+// Applications register here only once the remote is off, and keep what operators have set there.
+func TestBridgeTakesOver(t *testing.T) {
+	t.Parallel()
+	s, _ := newBridgeTest(t, "2.5.1")
+	s.registerRemote(1)
+	s.registerRemote(2)
+	s.start("--take-over")
+	s.awaitListed(1, 2)
+	heavy, drained := app(1), app(2)
+	heavy.Weight, drained.Enabled = 5, false
+	s.remote.UpdateInstance(bridged, heavy)
+	s.remote.UpdateInstance(bridged, drained)
+	s.awaitListed(1)
+	s.awaitStatus("2 only on the remote server")
+	s.run("bridge status --json", 0, "onlyThere")
+
+	s.remote.Stop()
+	s.awaitStatus("@@*") // the catalog, which alone shows the drained instance
+	s.registerLocal(1)
+	s.registerLocal(2)
+	s.run("bridge stop", 0)
+	if list := s.local.list("s"); len(list) != 1 || list[0].IP != heavy.IP || list[0].Weight != 5 {
+		t.Errorf("got %+v, want only %s, with the weight 5", list, heavy.IP)
+	}
+}

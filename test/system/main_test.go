@@ -45,6 +45,7 @@ func (c *client) must(method, path string, params url.Values) string {
 }
 
 type host struct {
+	Weight  float64
 	IP      string
 	Port    int
 	Healthy bool

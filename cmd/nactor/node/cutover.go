@@ -9,6 +9,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/copies"
+	"nactor/internal/naming"
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
@@ -46,10 +47,12 @@ func (n *Node) adoptCopies() error {
 		awaitPeers = n.adoptions.Await
 	}
 	first := copies.FirstStart{DataDir: n.cfg.DataDir()}
-	n.adopter = copies.NewAdopter(copies.Config{
+	cfg := copies.Config{
 		Logger: n.logs.Naming, Record: n.events.Record, Registry: n.services.Router, Reader: n.views,
 		Origin: origin, FirstStart: first.Pending(), AwaitPeers: awaitPeers,
-	})
+	}
+	n.adopter = copies.NewAdopter(cfg)
+	n.takeover = copies.NewTakeover(cfg, func(key naming.Key) string { return n.bridge.TakingOver(key) }) // the bridge is built later
 	n.background(n.adopter.Run)
 	if first.Pending() {
 		n.background(func(ctx context.Context) { n.endFirstStart(ctx, first) })

@@ -49,7 +49,7 @@ func (n *Node) configInbox() func(from string, message proto.Message) {
 	}
 }
 
-// adoptionInbox is used only after a cutover, so only between nodes that have it.
+// adoptionInbox is used only after a cutover or in a takeover, so only between nodes that have it.
 const adoptionInbox = "adoption"
 
 // newAdoptionBarrier returns the barrier at which the overrides of copied instances wait for the other nodes.

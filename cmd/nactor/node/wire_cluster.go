@@ -65,6 +65,7 @@ func (n *Node) buildMigration(context.Context) (err error) {
 		Decrypts:   n.cfg.EncryptAES,
 		Documents:  n.store,
 		ProcessID:  n.services.Table.Process,
+		NewVersion: n.services.NewVersion,
 		Standalone: !n.clustered,
 		Role: func() bridge.Role {
 			if !n.state.Up() || n.java.Lead() {
@@ -177,9 +178,7 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 	}
 	n.cluster.OnLost(n.services.ConnectionLost)
 	n.run(n.visibility.Run)
-	if n.adopter != nil {
-		n.run(n.adoptions.Run)
-	}
+	n.run(n.adoptions.Run)
 	n.background(func(ctx context.Context) { n.list.ResolveAliases(ctx, n.directory.Members) }, n.directory.SaveHosts)
 	if n.cfg.AddressServer != "" {
 		n.background(func(ctx context.Context) { n.list.Poll(ctx, n.key) })

@@ -47,11 +47,11 @@ func (n *Node) serveGRPC(context.Context) error {
 	n.grpc = grpc.New(grpc.Config{
 		Logger:         n.logs.Main,
 		Events:         n.events,
-		Registry:       n.adopter.GRPC(n.bridge.Registry()),
+		Registry:       n.adopter.GRPC(n.takeover.GRPC(n.bridge.Registry())),
 		Reader:         n.views,
 		Outages:        n.outages,
 		Stale:          n.views.Stale,
-		Connections:    n.adopter.Connections(n.clients),
+		Connections:    n.adopter.Connections(n.takeover.Connections(n.clients)),
 		Configs:        n.configs,
 		MCP:            n.mcp(),
 		Access:         n.access,
@@ -149,7 +149,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 			Connections: n.cfg.HTTPMaxConns, ConnectionsByIP: n.cfg.HTTPMaxPerIP, Explicit: n.cfg.HTTPMaxSet,
 		},
 
-		Registry:      n.adopter.HTTP(n.bridge.Registry()),
+		Registry:      n.adopter.HTTP(n.takeover.HTTP(n.bridge.Registry())),
 		Reader:        n.views,
 		Partition:     n.views.Partition,
 		Subscriptions: n.views,

@@ -21,6 +21,7 @@ type Config struct {
 	Contents   *server.Server // configs, namespaces and accounts
 	Decrypts   bool           // this server replaces Nacos's AES plugin
 	Documents  Documents
+	NewVersion func() naming.Version
 	ProcessID  func() string // identifies this run of this node
 	Role       func() Role   // this node's current role
 	Standalone bool          // there are no other nodes
@@ -53,6 +54,14 @@ func (b *Bridge) OwnersChanged() {
 	if s := b.current(); s != nil {
 		s.ownersChanged()
 	}
+}
+
+// TakingOver returns the ID of the bridge if it takes a service over, and otherwise "". It does not block.
+func (b *Bridge) TakingOver(key naming.Key) string {
+	if settings, _ := b.claims.settings.Load(); settings != nil && settings.TakeOver && settings.selects(key) {
+		return settings.ID
+	}
+	return ""
 }
 
 func (b *Bridge) current() *session {
@@ -215,9 +224,9 @@ func (b *Bridge) removeStaleMirrors(ctx context.Context, current Settings, mirro
 			continue
 		}
 		var commands []naming.Command
-		for _, in := range view.Instances {
+		for _, in := range view.All() {
 			if in.Client.IsMirror() {
-				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID})
+				commands = append(commands, naming.Unmirror(in))
 			} else if mirrored && in.Ephemeral {
 				commands = append(commands, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: self.ID})
 			}

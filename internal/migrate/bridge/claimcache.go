@@ -10,10 +10,10 @@ import (
 	"nactor/internal/naming"
 )
 
-// claimCache is a node's copy of the claims, and of whether a bridge runs. It keeps the store off
+// claimCache is a node's copy of the claims, and of the settings. It keeps the store off
 // the path of registrations that concern no bridge.
 type claimCache struct {
-	bridged document.Latest[bool]
+	settings document.Latest[*Settings]
 
 	mu     sync.RWMutex
 	loaded bool
@@ -35,7 +35,7 @@ func (b *Bridge) DocumentChanged(name string, value []byte, version uint64) {
 func (c *claimCache) update(name string, value []byte, version uint64) {
 	if name == Document {
 		settings, _ := readSettings(value) // no bridge runs with invalid settings
-		c.bridged.Update(settings.On(), version)
+		c.settings.Update(&settings, version)
 	}
 	if !strings.HasPrefix(name, claimsPrefix) || version == 0 {
 		return
@@ -76,8 +76,8 @@ func (c *claimCache) load(documents Documents) error {
 func (c *claimCache) needed(key naming.Key, in *naming.Instance) bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	bridged, _ := c.bridged.Load()
-	return !c.loaded || bridged || c.shards[claimsDocumentName(key)].Imported[importedName(key, instancePart(in))]
+	settings, _ := c.settings.Load()
+	return !c.loaded || settings != nil && settings.On() || c.shards[claimsDocumentName(key)].Imported[importedName(key, instancePart(in))]
 }
 
 // snapshot returns the shards that are not empty.

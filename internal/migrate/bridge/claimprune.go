@@ -27,7 +27,7 @@ func (b *Bridge) maintainClaims(ctx context.Context) {
 	var due time.Time
 	var prunedFor uint64 // version of the settings
 	for wake.Sleep(ctx, retryInterval) == nil {
-		_, version := b.claims.bridged.Load()
+		_, version := b.claims.settings.Load()
 		if version == prunedFor && time.Now().Before(due) || b.cfg.Role() != RoleLeader {
 			continue
 		}

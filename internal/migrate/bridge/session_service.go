@@ -53,6 +53,7 @@ func (s *session) watchService(key naming.Key, ownerEpoch int) *service {
 	if svc == nil {
 		svc = &service{ownerEpoch: ownerEpoch}
 		svc.rules.Mark = s.mark
+		svc.rules.TakeOver, svc.rules.NewVersion = s.settings.TakeOver, s.cfg.NewVersion
 		svc.rules.Disconnected()
 		s.services[key] = svc
 	}

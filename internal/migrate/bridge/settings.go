@@ -23,6 +23,8 @@ type Settings struct {
 
 	// MergePersistent syncs persistent instances as it does configs; see instances_merged.go.
 	MergePersistent bool `json:"mergePersistent,omitempty"`
+	// TakeOver expects running applications to move here, and the remote to be switched off.
+	TakeOver bool `json:"takeOver,omitempty"`
 
 	// Patterns that select what to sync, with * as a wildcard. An empty list selects everything.
 	Namespaces []string `json:"namespaces,omitempty"`

@@ -23,14 +23,16 @@ type Status struct {
 	Services   []string `json:"services,omitempty"`
 
 	MergePersistent bool `json:"mergePersistent,omitempty"`
+	TakeOver        bool `json:"takeOver,omitempty"`
 
 	Leader  string `json:"leader,omitempty"`  // address of the leader; "" for this node
 	Version string `json:"version,omitempty"` // of the remote
 	Problem string `json:"problem,omitempty"` // why the sides are out of sync; "" if in sync
 
-	Local     int      `json:"here"`             // instances that applications have registered locally
-	Remote    int      `json:"there"`            // mirrored instances: registered on the remote only
-	Remaining []string `json:"remain,omitempty"` // services with mirrored instances, truncated
+	Local      int      `json:"here"`                // instances that applications have registered locally
+	Remote     int      `json:"there"`               // mirrored instances: registered on the remote only
+	Remaining  []string `json:"remain,omitempty"`    // services with mirrored instances, truncated
+	OnlyRemote []string `json:"onlyThere,omitempty"` // services with no others, truncated
 
 	Configs   int      `json:"configurations"`
 	Conflicts []string `json:"conflicts,omitempty"` // recent conflicts and their winners, newest last
@@ -41,7 +43,7 @@ type Status struct {
 	Differences []Difference `json:"differences,omitempty"`
 }
 
-// maxRemaining limits the length of [Status.Remaining] and [Status.Differences].
+// maxRemaining limits the length of the lists in a [Status].
 const maxRemaining = 100
 
 // Status returns the bridge's status. leader is the address of its leader, or "" for this node.
@@ -61,6 +63,7 @@ func (b *Bridge) Status(leader string) (Status, error) {
 		Leader:     leader,
 
 		MergePersistent: settings.MergePersistent,
+		TakeOver:        settings.TakeOver,
 	}
 	if out.Conflicts, err = readConflicts(b.cfg.Documents, settings); err != nil {
 		return out, err
@@ -80,6 +83,9 @@ func (b *Bridge) Status(leader string) (Status, error) {
 		out.Local, out.Remote = out.Local+len(all)-mirrored, out.Remote+mirrored
 		if mirrored > 0 && len(out.Remaining) < maxRemaining {
 			out.Remaining = append(out.Remaining, key.String())
+		}
+		if mirrored > 0 && mirrored == len(all) && len(out.OnlyRemote) < maxRemaining {
+			out.OnlyRemote = append(out.OnlyRemote, key.String())
 		}
 	}
 	if s := b.current(); s != nil {

@@ -22,6 +22,8 @@ type VerifyRequest struct {
 	Also []string `json:"also,omitempty"`
 	// SelectedOnly skips what the bridge's filters exclude.
 	SelectedOnly bool `json:"selectedOnly,omitempty"`
+	// SyncFirst has the running bridge sync everything before the comparison.
+	SyncFirst bool `json:"syncFirst,omitempty"`
 }
 
 // Report is the result of a full comparison of both sides.
@@ -33,7 +35,7 @@ type Report struct {
 	LocalAdministrators []string `json:"localAdministrators,omitempty"`
 }
 
-// Verify compares both sides in full, and changes nothing. body is a JSON [VerifyRequest].
+// Verify compares both sides in full. body is a JSON [VerifyRequest].
 func (b *Bridge) Verify(ctx context.Context, body []byte) (Report, error) {
 	var request VerifyRequest
 	if len(body) > 0 {
@@ -59,6 +61,11 @@ func (b *Bridge) Verify(ctx context.Context, body []byte) (Report, error) {
 		return Report{}, err
 	}
 	defer s.server.Close()
+	if request.SyncFirst && !request.On() {
+		if err := awaitFullSync(ctx, b.cfg.Documents, request.Also); err != nil {
+			return Report{}, errdefs.Unavailable("sync with the remote server: %w", err)
+		}
+	}
 	report, err := s.verify(ctx, request.Also, request.SelectedOnly)
 	if err != nil {
 		err = errdefs.Unavailable("compare with the remote server: %w", err)

@@ -60,7 +60,11 @@ log in again whenever its token expires.
 
 With --merge-persistent, each server gets the other's persistent instances, and keeps
 them when the bridge stops. Any deregistration then applies to both, so use it only if
-applications move without a restart.`,
+applications move without a restart.
+
+With --take-over, an instance keeps the values that the remote server lists, as overrides,
+when its application first registers here. Use it only if they all move here without a
+restart, and the remote server is then switched off.`,
 		Example: `  # Show what would be synced
   nactor bridge start --to http://old-nacos:8848 --dry-run
 
@@ -95,8 +99,8 @@ applications move without a restart.`,
 			if err := c.StartBridge(cmd.Context(), opts); err != nil {
 				return err
 			}
-			if opts.MergePersistent {
-				if err := checkMerges(cmd.Context(), c); err != nil {
+			if opts.MergePersistent || opts.TakeOver {
+				if err := checkMode(cmd.Context(), c, opts); err != nil {
 					return err
 				}
 			}
@@ -112,6 +116,7 @@ applications move without a restart.`,
 	f.BoolVar(&preview, "dry-run", false, "show what would be synced, without changing anything")
 	f.BoolVar(&preview, "preview", false, "same as --dry-run")
 	f.BoolVar(&opts.MergePersistent, "merge-persistent", false, "sync persistent instances like configs")
+	f.BoolVar(&opts.TakeOver, "take-over", false, "keep operators' edits of instances that move here")
 	f.StringSliceVar(&opts.Namespaces, "namespaces", nil, "sync only these `namespaces`, by ID or name (comma-separated; * is a wildcard)")
 	f.StringSliceVar(&opts.Groups, "groups", nil, "sync only these `groups`")
 	f.StringSliceVar(&opts.Services, "services", nil, "sync only these `services`")

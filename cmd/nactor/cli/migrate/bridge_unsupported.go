@@ -24,15 +24,15 @@ func reportUnsupported(ctx context.Context, w io.Writer, c *admin.Client, opts b
 	printUnsupported(w, findings)
 }
 
-// checkMerges returns an error if the server has ignored --merge-persistent, as 0.7.0 does.
-func checkMerges(ctx context.Context, c *admin.Client) error {
+// checkMode returns an error if the server has ignored --merge-persistent or --take-over, as 0.7.0 does.
+func checkMode(ctx context.Context, c *admin.Client, opts bridge.Settings) error {
 	body, err := c.BridgeStatus(ctx)
 	if err != nil {
 		return err
 	}
 	status, err := body.Decode()
-	if err == nil && !status.MergePersistent {
-		err = errors.New("the bridge runs without --merge-persistent, which this server's release lacks: stop it, upgrade all nodes, and start it again")
+	if err == nil && (status.MergePersistent != opts.MergePersistent || status.TakeOver != opts.TakeOver) {
+		err = errors.New("the bridge runs without --merge-persistent and --take-over, which this server's release lacks: stop it, upgrade all nodes, and start it again")
 	}
 	return err
 }

@@ -18,6 +18,7 @@
 package services
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -51,6 +52,10 @@ type Service struct {
 	// mirrored too, so that an operator can bring them online locally.
 	Offline []*naming.Instance
 
+	// TakeOver selects the rules of takeover.go, which need NewVersion.
+	TakeOver   bool
+	NewVersion func() naming.Version
+
 	remote map[host]*remoteInstance
 	// standby holds the mirrored instances that are hidden behind an application's local
 	// registration, and take over when it ends.
@@ -78,6 +83,10 @@ type remoteInstance struct {
 	unhealthy *naming.Instance // the unhealthy entry, if any, that replaces it on expiry
 	copied    bool             // registered by the bridge, possibly by nobody else
 	marked    bool             // persistent, with this bridge's mark
+
+	// Only in a takeover:
+	batch []*naming.Instance // all entries at its address
+	moved bool               // its heartbeats come here, so the remote's entry is only yet to expire
 }
 
 // Connected records that the remote has been connected since the given time.
@@ -114,15 +123,20 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		}
 		prev, r := before[h], &remoteInstance{Instance: in, marked: marked, copied: marked}
 		if prev != nil {
-			r.copied = marked || prev.copied && !prev.marked
+			r.copied, r.moved = marked || prev.copied && !prev.marked, prev.moved
 			if prev.Healthy && !in.Healthy && !prev.copied && now < s.graceEnd {
-				r = &remoteInstance{Instance: prev.Instance, retained: true, expires: now.Add(HeartbeatGrace), unhealthy: in}
+				r = &remoteInstance{Instance: prev.Instance, retained: true, expires: min(now.Add(HeartbeatGrace), s.graceEnd), unhealthy: in}
 				if prev.unhealthy != nil {
 					r.expires = prev.expires
 				}
 			}
 		}
 		s.remote[h] = r
+	}
+	if s.TakeOver {
+		for h, batch := range batches(list) {
+			s.remote[h].batch = batch
+		}
 	}
 	for h, r := range before {
 		switch {
@@ -131,7 +145,10 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 			r.unhealthy = nil
 			s.remote[h] = r
 		case !r.copied && now < s.graceEnd:
-			r.retained, r.expires = true, now.Add(HeartbeatGrace)
+			r.retained, r.expires = true, min(now.Add(HeartbeatGrace), s.graceEnd)
+			s.remote[h] = r
+		case !r.copied && s.TakeOver:
+			r.retained, r.expires = true, now.Add(MoveGrace)
 			s.remote[h] = r
 		}
 	}
@@ -157,14 +174,22 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 	if view == nil {
 		view = &naming.View{}
 	}
+	whole := view
+	view = withoutBatches(view)
 	s.adopt(view)
 	p.Remote, s.hasLocal = Copies(view), len(Applications(view)) > 0
 	s.copies = make(map[host]*naming.Instance, len(p.Remote))
 	for _, in := range p.Remote {
 		s.copies[hostOf(in)] = in
 	}
+	for _, in := range s.Offline {
+		if r := s.remote[hostOf(in)]; s.TakeOver && r != nil && r.retained { // it has not left
+			delete(s.remote, hostOf(in))
+		}
+	}
 	for h, r := range s.remote {
 		r.copied = r.copied || s.copies[h] != nil
+		r.moved = r.moved || s.TakeOver && s.copies[h] != nil && s.copies[h].Client == nil
 		switch {
 		case !r.retained:
 		case s.disconnected && (s.copies[h] != nil || view.FindClient(h.ip, h.port, false) != nil):
@@ -172,10 +197,7 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 			delete(s.remote, h)
 		case s.disconnected:
 		default:
-			expires := s.graceEnd
-			if r.expires != 0 {
-				expires = min(expires, r.expires)
-			}
+			expires := cmp.Or(r.expires, s.graceEnd)
 			if expires <= now && r.unhealthy != nil {
 				*r = remoteInstance{Instance: r.unhealthy}
 			} else if expires <= now {
@@ -190,7 +212,11 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 			p.Local = append(p.Local, register(want, mirror))
 		}
 	}
+	listed := func(h host) bool { return s.remote[h] != nil && !s.remote[h].moved }
 	for h, r := range s.remote {
+		if r.moved {
+			continue
+		}
 		if s.copies[h] != nil {
 			if s.aliveOnRemote(now, h, r, &p.Next) || !sameInstance(r.Instance, s.standby[h]) {
 				s.setStandby(h, r.Instance)
@@ -211,16 +237,17 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 		}
 	}
 	for h, in := range s.standby {
-		if s.remote[h] == nil {
+		if !listed(h) {
 			delete(s.standby, h)
 			p.Local = append(p.Local, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: mirror.ID})
 		}
 	}
 	for _, in := range view.Instances {
-		if in.Client.IsMirror() && s.remote[hostOf(in)] == nil && !offline[hostOf(in)] {
-			p.Local = append(p.Local, naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID})
+		if in.Client.IsMirror() && !listed(hostOf(in)) && !offline[hostOf(in)] {
+			p.Local = append(p.Local, naming.Unmirror(in))
 		}
 	}
+	p.Local = append(p.Local, s.mirrorBatches(whole, mirror)...)
 	return p
 }
 

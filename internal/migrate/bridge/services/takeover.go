@@ -1,0 +1,62 @@
+package services
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"nactor/internal/naming"
+)
+
+// In a takeover, running applications move from the remote to this cluster, and the remote is then
+// switched off. So a mirrored instance must be complete, and last until its application has arrived.
+
+// MoveGrace is how long an instance that the remote no longer lists stays mirrored in a takeover. The
+// Java client registers again within 3 s of losing its connection.
+const MoveGrace = 3 * time.Second
+
+// withoutBatches returns a view without the publications of [Service.mirrorBatches].
+func withoutBatches(view *naming.View) *naming.View {
+	if !slices.ContainsFunc(view.All(), isMirroredBatch) {
+		return view
+	}
+	out := &naming.View{DataModel: view.DataModel}
+	out.SetInstances(slices.DeleteFunc(slices.Clone(view.All()), isMirroredBatch))
+	return out
+}
+
+func isMirroredBatch(in *naming.Instance) bool { return in.Published() && in.Client.IsMirror() }
+
+// mirrorBatches mirrors several entries at one address, such as Dubbo's protocols on one port. Only
+// a publication can hold those. It hides the ordinary mirrored instance.
+func (s *Service) mirrorBatches(view *naming.View, mirror *naming.Client) (commands []naming.Command) {
+	awaited := func(r *remoteInstance) bool { return r != nil && !r.copied && (r.retained || len(r.batch) > 1) }
+	for h, r := range s.remote {
+		if !awaited(r) || r.retained {
+			continue
+		}
+		client := &naming.Client{ID: fmt.Sprintf("%s_%s_%d", mirror.ID, h.ip, h.port), Node: mirror.Node}
+		want := naming.NewPublication(client, s.NewVersion(), r.batch)
+		if have := view.Publications.Find(client.ID); have == nil || !slices.EqualFunc(have.Instances, want.Instances, sameInstance) {
+			commands = append(commands, naming.Publish{Publication: want})
+		}
+	}
+	for _, p := range view.Publications {
+		if p.Client.IsMirror() && !awaited(s.remote[hostOf(p.Instances[0])]) {
+			commands = append(commands, naming.Publish{Publication: p.Withdrawal()})
+		}
+	}
+	return commands
+}
+
+// batches returns the distinct entries of a list at each address.
+func batches(list []*naming.Instance) map[host][]*naming.Instance {
+	out := map[host][]*naming.Instance{}
+	for _, in := range list {
+		h := hostOf(in)
+		if !slices.ContainsFunc(out[h], func(other *naming.Instance) bool { return sameInstance(in, other) }) {
+			out[h] = append(out[h], in)
+		}
+	}
+	return out
+}

@@ -1,0 +1,92 @@
+package copies
+
+import (
+	"context"
+	"slices"
+
+	"nactor/internal/events"
+	"nactor/internal/naming"
+)
+
+// guess keeps the values of the copies that a registration lacks.
+func (c *Config) guess(ctx context.Context, t target, copied, registered []*naming.Instance) {
+	patch := edits(copied, registered)
+	if v := c.Reader.View(t.Key); v != nil {
+		patch.Guesses = patch.Guesses.Without(v.Overrides[t.Addr].Sets)
+	}
+	if len(patch.Guesses) == 0 || !c.write(ctx, t, patch) {
+		return
+	}
+	fields := patch.Guesses.Fields() // without values, which may be secret
+	c.Logger.Info("inferred an override: the instance keeps what Nacos listed, until its application changes that or you run nactor instance reset",
+		"service", t.Key, "ip", t.IP, "port", t.Port, "fields", fields)
+	c.Record(events.Event{
+		Kind: events.OverrideInferred, Resource: events.Service(t.Key),
+		IP: t.IP, Port: t.Port, Cluster: t.Cluster, Persistent: !copied[0].Ephemeral, Details: &events.Details{Changed: fields},
+	})
+	c.AwaitPeers(ctx) // the registration bypasses raft, and would overtake the override
+}
+
+// write only logs a failure: an instance with another weight is better than none.
+func (c *Config) write(ctx context.Context, t target, cmd naming.Command) (ok bool) {
+	_, err := c.Registry.Do(ctx, t.Key, cmd)
+	if err != nil {
+		c.Logger.Warn("cannot carry over the operator's edits of an instance from Nacos; check its values",
+			"service", t.Key, "ip", t.IP, "port", t.Port, "err", err)
+	}
+	return err == nil
+}
+
+// revisionKeys are metadata that Dubbo changes with each start or export. If they differ, the copy
+// is outdated, and pinning its metadata would break calls.
+var revisionKeys = []string{"timestamp", "dubbo.metadata.revision"}
+
+// edits returns the values that all copies at an address have, and a registration lacks.
+func edits(copied, registered []*naming.Instance) naming.Patch {
+	first := copied[0]
+	patch := naming.Patch{Addr: first.Addr(), Guesses: guessesAbout(naming.WeightField, copied, registered)}
+	if patch.Guesses != nil {
+		patch.Weight = new(first.Weight)
+	}
+	if first.Enabled && offline(registered) { // it starts offline, and a deployment script brings it online
+		if found := guessesAbout(naming.EnabledField, copied, registered); found != nil {
+			patch.Enabled, patch.Guesses = new(true), append(patch.Guesses, found...)
+		}
+	}
+	var metadata naming.Metadata
+	var guesses naming.Guesses
+	for _, pair := range first.Metadata {
+		found := guessesAbout(naming.MetadataField(pair.Key), copied, registered)
+		if found == nil {
+			continue
+		}
+		if slices.Contains(revisionKeys, pair.Key) {
+			return patch
+		}
+		metadata = append(metadata, pair)
+		guesses = append(guesses, found...)
+	}
+	if metadata != nil {
+		patch.Metadata = &metadata
+		patch.Guesses = append(patch.Guesses, guesses...)
+	}
+	return patch
+}
+
+// guessesAbout returns nil unless the copies agree on a field, and a registration differs.
+func guessesAbout(f naming.Field, copied, registered []*naming.Instance) (guesses naming.Guesses) {
+	differs := func(in *naming.Instance) bool { return f.Of(in) != f.Of(copied[0]) }
+	if slices.ContainsFunc(copied, differs) || !slices.ContainsFunc(registered, differs) {
+		return nil
+	}
+	varies := func(in *naming.Instance) bool { return f.Of(in) != f.Of(registered[0]) }
+	if len(copied) < len(registered) && slices.ContainsFunc(registered, varies) { // the copies may lack the entry that differs
+		return nil
+	}
+	for _, in := range registered {
+		if g := (naming.Guess{Field: f, First: f.Of(in)}); !slices.Contains(guesses, g) {
+			guesses = append(guesses, g)
+		}
+	}
+	return guesses
+}

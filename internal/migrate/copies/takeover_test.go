@@ -1,0 +1,85 @@
+package copies
+
+import (
+	"log/slog"
+	"testing"
+
+	"nactor/internal/events"
+	"nactor/internal/naming"
+)
+
+// takeoverOf returns the takeover of a node that lists the instances. Ephemeral ones are mirrored.
+func takeoverOf(bridge *string, listed ...*naming.Instance) (*Takeover, *recorder) {
+	r := &recorder{view: &naming.View{}}
+	for i, in := range listed {
+		if in = new(*in); in.Ephemeral {
+			in.Client = naming.MirrorClient("here")
+		}
+		if len(listed) > 1 {
+			in.Ordinal = uint16(i + 1)
+		}
+		r.view.Instances = append(r.view.Instances, in)
+	}
+	cfg := Config{Logger: slog.New(slog.DiscardHandler), Record: func(events.Event) {}, Registry: r, Reader: r, AwaitPeers: r.awaitPeers}
+	return NewTakeover(cfg, func(naming.Key) string { return *bridge }), r
+}
+
+func TestTakeoverKeepsEdits(t *testing.T) {
+	type list = []*naming.Instance
+	disabled := instance(1)
+	disabled.Enabled = false
+	batch := list{instance(1, "version", "1"), instance(1, "version", "2")}
+	const unmirror = "naming.Deregister"
+	for name, c := range map[string]struct {
+		listed, registered list
+		want               []string
+	}{
+		"unedited":          {list{instance(2)}, list{instance(2)}, []string{"publish", unmirror}},
+		"weight":            {list{instance(5)}, list{instance(2)}, []string{"override 5", "await peers", "publish", unmirror}},
+		"drained":           {list{disabled}, list{instance(1)}, []string{"override enabled=false", "await peers", "publish", unmirror}},
+		"offline by itself": {list{disabled}, list{disabled}, []string{"publish", unmirror}},
+		"batch":             {batch, batch, []string{"publish", "naming.Publish"}},
+		"part of a batch":   {batch[:1], batch, []string{"publish", unmirror}},
+		"new":               {nil, list{instance(2)}, []string{"publish"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o, r := takeoverOf(new("bridge"), c.listed...)
+			o.Connections(r).Connect(naming.ConnectionInfo{}).Publish(t.Context(), key, c.registered)
+			r.expect(t, c.want...)
+		})
+	}
+}
+
+func TestTakeoverOverHTTP(t *testing.T) {
+	o, r := takeoverOf(new("bridge"), instance(5))
+	o.HTTP(r).Do(t.Context(), key, naming.Beat{Addr: instance(1).Addr(), Instance: instance(1)})
+	r.expect(t, "override 5", "await peers", "naming.Beat", "naming.Deregister")
+	o.HTTP(r).Do(t.Context(), key, naming.Deregister{Addr: instance(1).Addr(), Ephemeral: true})
+	r.expect(t, "naming.Deregister", "naming.Deregister")
+}
+
+func TestEachTakeoverGuessesOnce(t *testing.T) {
+	persistent := func(weight float64) *naming.Instance {
+		in := instance(weight)
+		in.Ephemeral = false
+		return in
+	}
+	var bridge string
+	o, r := takeoverOf(&bridge, persistent(5))
+	guessed := []string{"override 5", "await peers", "register 1"}
+	for _, step := range []struct {
+		bridge   string
+		registry naming.Registry
+		want     []string
+	}{
+		{"", o.GRPC(r), guessed[2:]},
+		{"first", o.HTTP(r), guessed[2:]},
+		{"first", o.GRPC(r), guessed},
+		{"first", o.GRPC(r), guessed[2:]},
+		{"second", o.GRPC(r), guessed},
+	} {
+		bridge = step.bridge
+		step.registry.Do(t.Context(), key, naming.Register{Instance: persistent(1)})
+		r.expect(t, step.want...)
+	}
+}
