@@ -191,7 +191,10 @@ has_copied() {
 }
 
 # No push shows offline instances, so the bridge polls for them.
-has_synced() { echo '{"method": "POST", "path": "/v1/core/ops/bridge/verify", "body": {"selectedOnly": true, "syncFirst": true}, "timeout": 900}' | fetch >/dev/null; }
+has_synced() {
+    echo '{"method": "POST", "path": "/v1/core/ops/bridge/verify", "body": {"selectedOnly": true, "syncFirst": true}, "timeout": 900}' | fetch >/dev/null &&
+        bridge_is 'all(.differences[]?; .state != "unreadable" or .kind != "ephemeral instance")' .differences
+}
 
 # import_data KINDS FLAGS... leaves its report in $tmp. Exit code 6 also stands for what Nacos does not reveal.
 import_data() {
@@ -435,10 +438,11 @@ move_config_clients() {
 await_applications() {
     local end
     say "waiting for the applications"
-    end=$((SECONDS + 30 + $(services | jq -s '[0, (.[].listed[].metadata."preserved.heart.beat.interval" | tonumber? / 1000)] | [max, 90] | min | floor')))
+    end=$((SECONDS + 35 + $(services | jq -s '[0, (.[].listed[].metadata."preserved.heart.beat.interval" | tonumber? / 1000)] | [max, 90] | min | floor')))
     until bridge_is '.there == 0' 2>/dev/null || [ $SECONDS -ge $end ]; do sleep 1; done
     await 90 "these services to register; if they have stopped, run kubectl -n $namespace exec $via -- target/nactor bridge stop" bridge_is '.onlyThere == null' .onlyThere
-    # No registration may end an offline state.
+    nactor bridge status --json | jq -r '(.data // .).remain[]? | "   note: dropping the instances of \(.) that have not registered"' >&2
+    # A persistent instance must stay offline if it registers again.
     services | jq -c "$JQ"'key as $key | .listed[] | select(.ephemeral or .enabled or .override | not) |
         {method: "PATCH", path: "/v1/ns/instance", query: ($key + address + {ephemeral, enabled})}' | request >/dev/null # it may be gone
 }
@@ -466,9 +470,9 @@ switch() {
         set_phase switching
     else
         log_in localhost
-        if [ "$phase" = returning ]; then # some applications are on Nacos, and the bridge runs
+        [ "$phase" != returning ] || set_phase switching
+        if [ "$phase" = switching ] && bridge_is '.on and (.takeOver | not)' 2>/dev/null; then # a rollback has begun
             set_bridge --take-over --services '*' || say "going on without the edits that were made in Nacos"
-            set_phase switching
         fi
         use_aliases # an upgrade of Nacos's release restores its selectors
     fi

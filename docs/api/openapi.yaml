@@ -9379,7 +9379,7 @@ components:
         here: {type: integer, description: Number of locally registered instances.}
         there: {type: integer, description: Number of instances registered only on the remote server.}
         remain: {type: array, items: {type: string}, description: Up to 100 services that those remote instances belong to.}
-        onlyThere: {type: array, items: {type: string}, description: Up to 100 services that have no other instances.}
+        onlyThere: {type: array, items: {type: string}, description: Up to 100 services with online instances that have none registered locally.}
         configurations: {type: integer, description: Number of configs that are in sync.}
         conflicts: {type: array, items: {type: string}, description: 'Configs that changed on both sides, and which change won.'}
         missing: {type: integer, description: Number of configs that disappeared from the remote server all at once. They are kept locally until an operator decides.}

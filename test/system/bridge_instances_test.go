@@ -234,21 +234,24 @@ func TestBridgeTakesOver(t *testing.T) {
 	s, _ := newBridgeTest(t, "2.5.1")
 	s.registerRemote(1)
 	s.registerRemote(2)
+	s.registerRemote(3)
 	s.start("--take-over")
-	s.awaitListed(1, 2)
-	heavy, drained := app(1), app(2)
-	heavy.Weight, drained.Enabled = 5, false
-	s.remote.UpdateInstance(bridged, heavy)
-	s.remote.UpdateInstance(bridged, drained)
+	s.awaitListed(1, 2, 3)
+	heavy, drained, late := app(1), app(2), app(3)
+	heavy.Weight, drained.Enabled, late.Enabled = 5, false, false
+	for _, in := range []nacostest.Instance{heavy, drained, late} {
+		s.remote.UpdateInstance(bridged, in)
+	}
 	s.awaitListed(1)
-	s.awaitStatus("2 only on the remote server")
+	s.awaitStatus("3 only on the remote server")
 	s.run("bridge status --json", 0, "onlyThere")
 
 	s.remote.Stop()
-	s.awaitStatus("@@*") // the catalog, which alone shows the drained instance
+	s.awaitStatus("@@*") // the catalog, which alone shows the drained instances
 	s.registerLocal(1)
 	s.registerLocal(2)
 	s.run("bridge stop", 0)
+	s.registerLocal(3)
 	if list := s.local.list("s"); len(list) != 1 || list[0].IP != heavy.IP || list[0].Weight != 5 {
 		t.Errorf("got %+v, want only %s, with the weight 5", list, heavy.IP)
 	}

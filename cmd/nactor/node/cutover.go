@@ -9,7 +9,6 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/migrate/copies"
-	"nactor/internal/naming"
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
@@ -41,23 +40,26 @@ func (n *Node) adoptCopies() error {
 	if n.clustered && !origin.At.IsZero() {
 		n.switches.AlignAtNextChange() // a cutover by 0.7.0 has not aligned them
 	}
-	awaitPeers := func(context.Context) {}
 	if n.clustered {
 		n.adoptions = n.newAdoptionBarrier()
-		awaitPeers = n.adoptions.Await
 	}
 	first := copies.FirstStart{DataDir: n.cfg.DataDir()}
-	cfg := copies.Config{
-		Logger: n.logs.Naming, Record: n.events.Record, Registry: n.services.Router, Reader: n.views,
-		Origin: origin, FirstStart: first.Pending(), AwaitPeers: awaitPeers,
-	}
+	cfg := n.copiesConfig()
+	cfg.Origin, cfg.FirstStart = origin, first.Pending()
 	n.adopter = copies.NewAdopter(cfg)
-	n.takeover = copies.NewTakeover(cfg, func(key naming.Key) string { return n.bridge.TakingOver(key) }) // the bridge is built later
 	n.background(n.adopter.Run)
 	if first.Pending() {
 		n.background(func(ctx context.Context) { n.endFirstStart(ctx, first) })
 	}
 	return nil
+}
+
+func (n *Node) copiesConfig() copies.Config {
+	awaitPeers := func(context.Context) {}
+	if n.clustered {
+		awaitPeers = n.adoptions.Await
+	}
+	return copies.Config{Logger: n.logs.Naming, Record: n.events.Record, Registry: n.services.Router, Reader: n.views, AwaitPeers: awaitPeers}
 }
 
 // endFirstStart waits until the node serves, because a start that fails earlier has met no client.

@@ -17,6 +17,7 @@ import (
 	"nactor/internal/backup/server"
 	"nactor/internal/events"
 	"nactor/internal/migrate/bridge"
+	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/observer"
 	"nactor/internal/mixed"
@@ -74,6 +75,7 @@ func (n *Node) buildMigration(context.Context) (err error) {
 			return bridge.RoleAmong(n.directory.Owners(), n.directory.ID)
 		},
 	})
+	n.takeover = copies.NewTakeover(n.copiesConfig(), n.bridge)
 	n.views.Watch(n.bridge.Changed)
 	n.store.OnDocument(n.bridge.DocumentChanged)
 	if !n.clustered {

@@ -56,14 +56,6 @@ func (b *Bridge) OwnersChanged() {
 	}
 }
 
-// TakingOver returns the ID of the bridge if it takes a service over, and otherwise "". It does not block.
-func (b *Bridge) TakingOver(key naming.Key) string {
-	if settings, _ := b.claims.settings.Load(); settings != nil && settings.TakeOver && settings.selects(key) {
-		return settings.ID
-	}
-	return ""
-}
-
 func (b *Bridge) current() *session {
 	b.mu.Lock()
 	defer b.mu.Unlock()

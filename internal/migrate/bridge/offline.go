@@ -59,7 +59,6 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 			name := naming.Key{Namespace: namespace, Group: "*", Name: "*"}.String()
 			d := Difference{Kind: KindEphemeral, Name: name, State: Unreadable, Note: err.Error(), Synced: true}
 			differences = append(differences, d)
-			f.retain(offline, namespace)
 			continue
 		}
 		listTime += time.Since(start)
@@ -92,17 +91,6 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 	f.rules = rules
 	f.publish(offline, differences)
 	return listTime, settling
-}
-
-// retain copies the last known offline instances of a namespace, which stay mirrored as its others do.
-func (f *offlineSync) retain(offline map[naming.Key][]*naming.Instance, namespace string) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	for key, instances := range f.offline {
-		if key.Namespace == namespace {
-			offline[key] = instances
-		}
-	}
 }
 
 // takeOffline updates an outdated override, so that the next pass can mirror its instance.

@@ -32,7 +32,7 @@ type Status struct {
 	Local      int      `json:"here"`                // instances that applications have registered locally
 	Remote     int      `json:"there"`               // mirrored instances: registered on the remote only
 	Remaining  []string `json:"remain,omitempty"`    // services with mirrored instances, truncated
-	OnlyRemote []string `json:"onlyThere,omitempty"` // services with no others, truncated
+	OnlyRemote []string `json:"onlyThere,omitempty"` // services with only mirrored instances, not all offline, truncated
 
 	Configs   int      `json:"configurations"`
 	Conflicts []string `json:"conflicts,omitempty"` // recent conflicts and their winners, newest last
@@ -73,18 +73,19 @@ func (b *Bridge) Status(leader string) (Status, error) {
 		if view == nil || !settings.selects(key) {
 			continue
 		}
-		mirrored := 0
+		mirrored, online := 0, false
 		all := view.Registered()
 		for _, in := range all {
 			if in.Client.IsMirror() {
 				mirrored++
+				online = online || in.Enabled
 			}
 		}
 		out.Local, out.Remote = out.Local+len(all)-mirrored, out.Remote+mirrored
 		if mirrored > 0 && len(out.Remaining) < maxRemaining {
 			out.Remaining = append(out.Remaining, key.String())
 		}
-		if mirrored > 0 && mirrored == len(all) && len(out.OnlyRemote) < maxRemaining {
+		if online && mirrored == len(all) && len(out.OnlyRemote) < maxRemaining {
 			out.OnlyRemote = append(out.OnlyRemote, key.String())
 		}
 	}

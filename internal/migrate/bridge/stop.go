@@ -71,7 +71,9 @@ func (b *Bridge) Stop(ctx context.Context, force bool, also []string) (out StopR
 			return out, nil
 		}
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), timeouts.Request) // even if the comparison timed out
+	ctx = context.WithoutCancel(ctx) // even if the comparison timed out
+	b.keepDrains(ctx)
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
 	defer cancel()
 	if err := b.put(ctx, Settings{}); err != nil {
 		return StopResult{}, err

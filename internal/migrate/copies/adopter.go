@@ -116,7 +116,7 @@ func (a *Adopter) adopt(ctx context.Context, key naming.Key, instances []*naming
 			continue
 		}
 		if a.cfg.FirstStart {
-			a.cfg.guess(ctx, t, slices.Concat(original, listed), registered)
+			a.logFailure(t, a.cfg.guess(ctx, t, slices.Concat(original, listed), registered))
 		}
 		selfDisabled[t] = offline(original) && offline(registered)
 	}
@@ -126,8 +126,17 @@ func (a *Adopter) adopt(ctx context.Context, key naming.Key, instances []*naming
 	for t, reset := range selfDisabled {
 		a.adopted.Store(t, true)
 		if reset {
-			a.cfg.write(ctx, t, naming.Reset{Addr: t.Addr, OfflineOnly: true})
+			_, err := a.cfg.Registry.Do(ctx, t.Key, naming.Reset{Addr: t.Addr, OfflineOnly: true})
+			a.logFailure(t, err)
 		}
 	}
 	return nil
+}
+
+// logFailure lets a registration go on: an instance with another weight is better than none.
+func (a *Adopter) logFailure(t target, err error) {
+	if err != nil {
+		a.cfg.Logger.Warn("cannot carry over the operator's edits of an instance from Nacos; check its values",
+			"service", t.Key, "ip", t.IP, "port", t.Port, "err", err)
+	}
 }

@@ -9,32 +9,30 @@ import (
 )
 
 // guess keeps the values of the copies that a registration lacks.
-func (c *Config) guess(ctx context.Context, t target, copied, registered []*naming.Instance) {
+func (c *Config) guess(ctx context.Context, t target, copied, registered []*naming.Instance) error {
 	patch := edits(copied, registered)
 	if v := c.Reader.View(t.Key); v != nil {
 		patch.Guesses = patch.Guesses.Without(v.Overrides[t.Addr].Sets)
 	}
-	if len(patch.Guesses) == 0 || !c.write(ctx, t, patch) {
-		return
+	if len(patch.Guesses) == 0 {
+		return nil
 	}
-	fields := patch.Guesses.Fields() // without values, which may be secret
-	c.Logger.Info("inferred an override: the instance keeps what Nacos listed, until its application changes that or you run nactor instance reset",
+	return c.infer(ctx, t, copied[0], patch, patch.Guesses.Fields())
+}
+
+// infer stores and reports an override of a copy. The report has no values, which may be secret.
+func (c *Config) infer(ctx context.Context, t target, copied *naming.Instance, patch naming.Patch, fields []string) error {
+	if _, err := c.Registry.Do(ctx, t.Key, patch); err != nil {
+		return err
+	}
+	c.Logger.Info("inferred an override: the instance keeps what Nacos listed; nactor instance reset ends that",
 		"service", t.Key, "ip", t.IP, "port", t.Port, "fields", fields)
 	c.Record(events.Event{
 		Kind: events.OverrideInferred, Resource: events.Service(t.Key),
-		IP: t.IP, Port: t.Port, Cluster: t.Cluster, Persistent: !copied[0].Ephemeral, Details: &events.Details{Changed: fields},
+		IP: t.IP, Port: t.Port, Cluster: t.Cluster, Persistent: !copied.Ephemeral, Details: &events.Details{Changed: fields},
 	})
 	c.AwaitPeers(ctx) // the registration bypasses raft, and would overtake the override
-}
-
-// write only logs a failure: an instance with another weight is better than none.
-func (c *Config) write(ctx context.Context, t target, cmd naming.Command) (ok bool) {
-	_, err := c.Registry.Do(ctx, t.Key, cmd)
-	if err != nil {
-		c.Logger.Warn("cannot carry over the operator's edits of an instance from Nacos; check its values",
-			"service", t.Key, "ip", t.IP, "port", t.Port, "err", err)
-	}
-	return err == nil
+	return nil
 }
 
 // revisionKeys are metadata that Dubbo changes with each start or export. If they differ, the copy

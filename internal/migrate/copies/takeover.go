@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sync"
 
+	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 )
 
@@ -12,25 +13,38 @@ import (
 // bridge's mirrored and merged instances, which are current when their clients arrive.
 type Takeover struct {
 	cfg     Config
-	bridge  func(naming.Key) string
+	bridge  Bridge
 	arrived sync.Map // of target; the value is the ID of the bridge
 }
 
-// NewTakeover returns a Takeover. bridge returns the ID of the bridge that takes a service over, or "".
-func NewTakeover(cfg Config, bridge func(naming.Key) string) *Takeover {
+// Bridge is what a [Takeover] needs to know of the bridge. Its methods do not block.
+type Bridge interface {
+	// TakingOver returns the ID of the bridge if it takes a service over, and otherwise "".
+	TakingOver(naming.Key) string
+	// Claimed reports whether a persistent instance was registered at any node during this bridge.
+	Claimed(naming.Key, *naming.Instance) bool
+}
+
+// NewTakeover returns the Takeover of a node.
+func NewTakeover(cfg Config, bridge Bridge) *Takeover {
 	return &Takeover{cfg: cfg, bridge: bridge}
 }
 
-// adopt calls register so that the listed values do not change in between.
+// adopt calls register so that the listed values do not change in between. If it cannot ensure that, it
+// fails: the copy stays listed, and the client tries again.
 func (o *Takeover) adopt(ctx context.Context, key naming.Key, instances []*naming.Instance, register func() error) error {
-	bridge := o.bridge(key)
+	bridge := o.bridge.TakingOver(key)
 	if bridge == "" {
 		return register()
 	}
 	addrs := byAddr(instances)
 	for addr, registered := range addrs {
-		if t := (target{key, addr}); !o.hasArrived(t, bridge) {
-			o.keepEdits(ctx, t, registered)
+		t := target{key, addr}
+		if by, _ := o.arrived.Load(t); by == bridge || !registered[0].Ephemeral && o.bridge.Claimed(key, registered[0]) {
+			continue
+		}
+		if err := o.keepEdits(ctx, t, registered); err != nil {
+			return errdefs.Unavailable("keep the operator's edits of the instance from Nacos: %w", err)
 		}
 	}
 	if err := register(); err != nil {
@@ -43,33 +57,30 @@ func (o *Takeover) adopt(ctx context.Context, key naming.Key, instances []*namin
 	return nil
 }
 
-func (o *Takeover) hasArrived(t target, bridge string) bool {
-	by, _ := o.arrived.Load(t)
-	return by == bridge
-}
-
 // keepEdits stores the values of the copies that a first registration lacks.
-func (o *Takeover) keepEdits(ctx context.Context, t target, registered []*naming.Instance) {
+func (o *Takeover) keepEdits(ctx context.Context, t target, registered []*naming.Instance) error {
 	v := o.cfg.Reader.View(t.Key)
 	if v == nil {
-		return
+		return nil
 	}
 	copied := slices.DeleteFunc(slices.Clone(naming.AtHost(v.Instances, t.IP, t.Port)), func(in *naming.Instance) bool {
 		return in.Cluster != t.Cluster || in.Ephemeral != registered[0].Ephemeral || in.Ephemeral && !in.Client.IsMirror()
 	})
 	if len(copied) == 0 {
-		return
+		return nil
 	}
-	drained := offline(copied) && !offline(registered) && !v.Overrides[t.Addr].SetsEnabled()
-	if drained && o.cfg.write(ctx, t, naming.Patch{Addr: t.Addr, Enabled: new(false)}) {
-		o.cfg.AwaitPeers(ctx)
+	if offline(copied) && !offline(registered) && !v.Overrides[t.Addr].SetsEnabled() {
+		drain := naming.Patch{Addr: t.Addr, Enabled: new(false)} // no guess, because no registration may end it
+		if err := o.cfg.infer(ctx, t, copied[0], drain, []string{string(naming.EnabledField)}); err != nil {
+			return err
+		}
 	}
-	o.cfg.guess(ctx, t, copied, registered)
+	return o.cfg.guess(ctx, t, copied, registered)
 }
 
 // unmirror removes the mirrored instances at an address, which the bridge cannot do once the remote is off.
 func (o *Takeover) unmirror(ctx context.Context, t target) {
-	if v := o.cfg.Reader.View(t.Key); v != nil && o.bridge(t.Key) != "" {
+	if v := o.cfg.Reader.View(t.Key); v != nil {
 		for _, in := range naming.AtHost(v.All(), t.IP, t.Port) {
 			if in.Client.IsMirror() && in.Ordinal <= 1 {
 				_, _ = o.cfg.Registry.Do(ctx, t.Key, naming.Unmirror(in)) // otherwise it ends with the bridge
@@ -93,7 +104,7 @@ type takeoverRegistry struct {
 }
 
 func (r takeoverRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (result naming.Result, err error) {
-	if r.takeover.bridge(key) == "" {
+	if r.takeover.bridge.TakingOver(key) == "" {
 		return r.next.Do(ctx, key, cmd)
 	}
 	var registered *naming.Instance
@@ -141,7 +152,7 @@ func (c takeoverConnection) Publish(ctx context.Context, key naming.Key, instanc
 }
 
 func (c takeoverConnection) Withdraw(ctx context.Context, key naming.Key, named *naming.Addr) error {
-	if named != nil {
+	if named != nil && c.takeover.bridge.TakingOver(key) != "" {
 		defer c.takeover.unmirror(ctx, target{key, *named})
 	}
 	return c.Connection.Withdraw(ctx, key, named)

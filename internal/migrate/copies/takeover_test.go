@@ -1,6 +1,8 @@
 package copies
 
 import (
+	"context"
+	"errors"
 	"log/slog"
 	"testing"
 
@@ -8,8 +10,17 @@ import (
 	"nactor/internal/naming"
 )
 
+type fakeBridge struct {
+	id      string
+	claimed bool
+}
+
+func (b *fakeBridge) TakingOver(naming.Key) string { return b.id }
+
+func (b *fakeBridge) Claimed(naming.Key, *naming.Instance) bool { return b.claimed }
+
 // takeoverOf returns the takeover of a node that lists the instances. Ephemeral ones are mirrored.
-func takeoverOf(bridge *string, listed ...*naming.Instance) (*Takeover, *recorder) {
+func takeoverOf(bridge *fakeBridge, listed ...*naming.Instance) (*Takeover, *recorder) {
 	r := &recorder{view: &naming.View{}}
 	for i, in := range listed {
 		if in = new(*in); in.Ephemeral {
@@ -21,7 +32,7 @@ func takeoverOf(bridge *string, listed ...*naming.Instance) (*Takeover, *recorde
 		r.view.Instances = append(r.view.Instances, in)
 	}
 	cfg := Config{Logger: slog.New(slog.DiscardHandler), Record: func(events.Event) {}, Registry: r, Reader: r, AwaitPeers: r.awaitPeers}
-	return NewTakeover(cfg, func(naming.Key) string { return *bridge }), r
+	return NewTakeover(cfg, bridge), r
 }
 
 func TestTakeoverKeepsEdits(t *testing.T) {
@@ -43,7 +54,7 @@ func TestTakeoverKeepsEdits(t *testing.T) {
 		"new":               {nil, list{instance(2)}, []string{"publish"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o, r := takeoverOf(new("bridge"), c.listed...)
+			o, r := takeoverOf(&fakeBridge{id: "bridge"}, c.listed...)
 			o.Connections(r).Connect(naming.ConnectionInfo{}).Publish(t.Context(), key, c.registered)
 			r.expect(t, c.want...)
 		})
@@ -51,7 +62,7 @@ func TestTakeoverKeepsEdits(t *testing.T) {
 }
 
 func TestTakeoverOverHTTP(t *testing.T) {
-	o, r := takeoverOf(new("bridge"), instance(5))
+	o, r := takeoverOf(&fakeBridge{id: "bridge"}, instance(5))
 	o.HTTP(r).Do(t.Context(), key, naming.Beat{Addr: instance(1).Addr(), Instance: instance(1)})
 	r.expect(t, "override 5", "await peers", "naming.Beat", "naming.Deregister")
 	o.HTTP(r).Do(t.Context(), key, naming.Deregister{Addr: instance(1).Addr(), Ephemeral: true})
@@ -64,22 +75,41 @@ func TestEachTakeoverGuessesOnce(t *testing.T) {
 		in.Ephemeral = false
 		return in
 	}
-	var bridge string
+	var bridge fakeBridge
 	o, r := takeoverOf(&bridge, persistent(5))
 	guessed := []string{"override 5", "await peers", "register 1"}
 	for _, step := range []struct {
-		bridge   string
+		bridge   fakeBridge
 		registry naming.Registry
 		want     []string
 	}{
-		{"", o.GRPC(r), guessed[2:]},
-		{"first", o.HTTP(r), guessed[2:]},
-		{"first", o.GRPC(r), guessed},
-		{"first", o.GRPC(r), guessed[2:]},
-		{"second", o.GRPC(r), guessed},
+		{fakeBridge{}, o.GRPC(r), guessed[2:]},
+		{fakeBridge{id: "first"}, o.HTTP(r), guessed[2:]},
+		{fakeBridge{id: "first"}, o.GRPC(r), guessed},
+		{fakeBridge{id: "first"}, o.GRPC(r), guessed[2:]},
+		{fakeBridge{id: "second"}, o.GRPC(r), guessed},
+		{fakeBridge{id: "third", claimed: true}, o.GRPC(r), guessed[2:]},
 	} {
 		bridge = step.bridge
 		step.registry.Do(t.Context(), key, naming.Register{Instance: persistent(1)})
 		r.expect(t, step.want...)
 	}
+}
+
+type brokenStore struct{}
+
+func (brokenStore) Do(context.Context, naming.Key, naming.Command) (naming.Result, error) {
+	return naming.Result{}, errors.New("no leader")
+}
+
+func TestTakeoverRejectsARegistrationThatWouldLoseAnEdit(t *testing.T) {
+	o, r := takeoverOf(&fakeBridge{id: "bridge"}, instance(5))
+	o.cfg.Registry = brokenStore{}
+	if _, err := o.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)}); err == nil {
+		t.Error("the registration has succeeded")
+	}
+	r.expect(t)
+	o.cfg.Registry = r
+	o.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)})
+	r.expect(t, "override 5", "await peers", "register 1", "naming.Deregister")
 }

@@ -32,7 +32,7 @@ func checkMode(ctx context.Context, c *admin.Client, opts bridge.Settings) error
 	}
 	status, err := body.Decode()
 	if err == nil && (status.MergePersistent != opts.MergePersistent || status.TakeOver != opts.TakeOver) {
-		err = errors.New("the bridge runs without --merge-persistent and --take-over, which this server's release lacks: stop it, upgrade all nodes, and start it again")
+		err = errors.New("the bridge runs, but this server's release ignores --merge-persistent and --take-over: stop it, upgrade all nodes, and start it again")
 	}
 	return err
 }

@@ -55,6 +55,7 @@ type Service struct {
 	// TakeOver selects the rules of takeover.go, which need NewVersion.
 	TakeOver   bool
 	NewVersion func() naming.Version
+	drained    map[host]drainedInstance
 
 	remote map[host]*remoteInstance
 	// standby holds the mirrored instances that are hidden behind an application's local
@@ -159,6 +160,7 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 func (s *Service) Omit(omit func(*naming.Instance) bool) {
 	maps.DeleteFunc(s.remote, func(_ host, r *remoteInstance) bool { return omit(r.Instance) })
 	s.Offline = slices.DeleteFunc(slices.Clone(s.Offline), omit)
+	maps.DeleteFunc(s.drained, func(_ host, d drainedInstance) bool { return omit(d.Instance) })
 }
 
 // Plan is what a service needs in order to be in sync.
@@ -183,7 +185,7 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 		s.copies[hostOf(in)] = in
 	}
 	for _, in := range s.Offline {
-		if r := s.remote[hostOf(in)]; s.TakeOver && r != nil && r.retained { // it has not left
+		if r := s.remote[hostOf(in)]; s.TakeOver && r != nil && r.expires != 0 { // it has not left, but gone offline
 			delete(s.remote, hostOf(in))
 		}
 	}
@@ -229,7 +231,7 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 		ensureMirrored(r.Instance)
 	}
 	offline := map[host]bool{}
-	for _, in := range s.Offline {
+	for _, in := range s.offlineInstances(now, &p.Next) {
 		h := hostOf(in)
 		if s.remote[h] == nil && s.copies[h] == nil && !offline[h] && view.FindClient(h.ip, h.port, false) == nil {
 			offline[h] = true
@@ -307,7 +309,7 @@ func (s *Service) setStandby(h host, in *naming.Instance) {
 
 // Idle reports whether no state is left for the service.
 func (s *Service) Idle() bool {
-	return !s.hasLocal && len(s.remote)+len(s.standby)+len(s.requested) == 0
+	return !s.hasLocal && len(s.remote)+len(s.drained)+len(s.standby)+len(s.requested) == 0
 }
 
 // Applications returns the instances that applications have registered locally. The bridge must

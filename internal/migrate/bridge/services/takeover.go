@@ -15,6 +15,42 @@ import (
 // Java client registers again within 3 s of losing its connection.
 const MoveGrace = 3 * time.Second
 
+// DrainGrace replaces [MoveGrace] for an offline instance. Nacos keeps its override as long.
+const DrainGrace = time.Minute
+
+// drainedInstance is an instance that was last seen offline on the remote.
+type drainedInstance struct {
+	*naming.Instance
+	expires naming.Instant // 0 while the remote has it
+}
+
+// offlineInstances returns the offline instances to mirror, and moves next to when one of them expires.
+func (s *Service) offlineInstances(now naming.Instant, next *naming.Instant) (out []*naming.Instance) {
+	if !s.TakeOver {
+		return s.Offline
+	}
+	drained := map[host]drainedInstance{}
+	for h, d := range s.drained {
+		if d.expires == 0 || s.disconnected {
+			d.expires = now.Add(DrainGrace)
+		}
+		if s.remote[h] == nil && now < d.expires {
+			drained[h] = d
+		}
+	}
+	for _, in := range slices.Backward(s.Offline) {
+		drained[hostOf(in)] = drainedInstance{Instance: in}
+	}
+	s.drained = drained
+	for _, d := range drained {
+		out = append(out, d.Instance)
+		if d.expires != 0 && (*next == 0 || d.expires < *next) {
+			*next = d.expires
+		}
+	}
+	return out
+}
+
 // withoutBatches returns a view without the publications of [Service.mirrorBatches].
 func withoutBatches(view *naming.View) *naming.View {
 	if !slices.ContainsFunc(view.All(), isMirroredBatch) {

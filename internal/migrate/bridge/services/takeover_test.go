@@ -119,6 +119,34 @@ func TestTakeoverDoesNotWaitForAnOfflineInstance(t *testing.T) {
 	w.expect("mirrored a offline")
 }
 
+func TestTakeoverRemembersADrain(t *testing.T) {
+	drained := entry("a")
+	drained.Enabled = false
+	for name, tt := range map[string]struct {
+		then func(*takeover)
+		want []string
+	}{
+		"its client has left": {func(w *takeover) { w.now = w.now.Add(DrainGrace - 1) }, []string{"mirrored a offline"}},
+		"it has stopped":      {func(w *takeover) { w.now = w.now.Add(DrainGrace) }, nil},
+		"the remote is off":   {func(w *takeover) { w.Disconnected(); w.now = w.now.Add(time.Hour) }, []string{"mirrored a offline"}},
+		"online, before a poll": {func(w *takeover) {
+			w.Offline = []*naming.Instance{drained}
+			w.Listed(w.now, []*naming.Instance{entry("a")})
+			w.Disconnected()
+		}, []string{"mirrored a"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newTakeover(t)
+			w.Offline = []*naming.Instance{drained}
+			w.expect("mirrored a offline")
+			w.Offline = nil
+			w.expect("mirrored a offline")
+			tt.then(w)
+			w.expect(tt.want...)
+		})
+	}
+}
+
 // The remote lists a 1.x client until its heartbeats have timed out there.
 func TestTakeoverEndsWithALocalDeregistration(t *testing.T) {
 	w := newTakeover(t, entry("a"))
