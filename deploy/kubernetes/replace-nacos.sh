@@ -589,8 +589,18 @@ all_have_left() {
 
 # Nacos does not notice what Nactor writes to the database.
 reload_configs() { jq -Rc '{host: ., method: "POST", path: "/v1/cs/ops/localCache"}' <<<"$ips" | fetch >/dev/null; }
+
+# config_keys prints Nactor's configs as queries, except those that Nacos cannot serve over HTTP: it has stored
+# what 3.x clients have created in the default namespace under the tenant "public".
+config_keys() {
+    local all
+    all=$(dump configurations | jq -c 'select(.release == null) | {dataId, group, tenant: (.namespace // "")}')
+    jq -c --arg host "$(head -n 1 <<<"$ips")" '{$host, path: "/v1/cs/configs", query: (. + {show: "all"})}' <<<"$all" | request |
+        jq -c --slurpfile all <(echo "$all") -n '[inputs] as $got | $all | to_entries[] | $got[.key] as $r | .value |
+            select(.tenant != "" or $r.status != 200 or $r.body != "")'
+}
 compare_configs() {
-    dump configurations | jq -c --arg ips "$ips" 'select(.release == null) | {dataId, group, tenant: (.namespace // "")} as $query | ($ips | split("\n")[]) as $host |
+    config_keys | jq -c --arg ips "$ips" '. as $query | ($ips | split("\n")[]) as $host |
         [{$host, path: "/v1/cs/configs", query: ($query + {show: "all"}, $query)}, {path: "/v1/cs/configs", $query}]' |
         agree "Nacos serves other configs than its database or Nactor has" '(.body | objects | select(.dataId and .md5) | .md5) // .md5' reload_configs
 }
