@@ -448,7 +448,7 @@ await_applications() {
 }
 
 switch() {
-    local began pods give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
+    local began pods returning give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
     if [[ $phase =~ ^(installed|nacos|returned)$ ]]; then
         say "checking; nothing changes until that is done"
         check
@@ -471,7 +471,8 @@ switch() {
     else
         log_in localhost
         [ "$phase" != returning ] || set_phase switching
-        if [ "$phase" = switching ] && bridge_is '.on and (.takeOver | not)' 2>/dev/null; then # a rollback has begun
+        returning=$(nactor bridge status --json | jq '(.data // .) | .on and (.takeOver | not)')
+        if [ "$phase" = switching ] && [ "$returning" = true ]; then # the bridge is a rollback's
             set_bridge --take-over --services '*' || say "going on without the edits that were made in Nacos"
         fi
         use_aliases # an upgrade of Nacos's release restores its selectors

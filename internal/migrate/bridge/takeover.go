@@ -36,6 +36,8 @@ func (b *Bridge) keepDrains(ctx context.Context) {
 		var commands []naming.Command
 		for _, in := range view.Registered() {
 			if in.Client.IsMirror() && !in.Enabled {
+				b.cfg.Logger.Info("an offline instance has yet to register here, and gets an override; nactor instance reset ends that",
+					"service", key.String(), "instance", instancePart(in))
 				commands = append(commands, naming.Patch{Addr: in.Addr(), Enabled: new(false)})
 			}
 		}

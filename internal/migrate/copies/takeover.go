@@ -43,7 +43,8 @@ func (o *Takeover) adopt(ctx context.Context, key naming.Key, instances []*namin
 		if by, _ := o.arrived.Load(t); by == bridge || !registered[0].Ephemeral && o.bridge.Claimed(key, registered[0]) {
 			continue
 		}
-		if err := o.keepEdits(ctx, t, registered); err != nil {
+		err := o.keepEdits(ctx, t, registered)
+		if err != nil && errdefs.KindOf(err) != errdefs.KindNotFound { // the copy may have just ended
 			return errdefs.Unavailable("keep the operator's edits of the instance from Nacos: %w", err)
 		}
 	}

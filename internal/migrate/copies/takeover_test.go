@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"testing"
 
+	"nactor/internal/errdefs"
 	"nactor/internal/events"
 	"nactor/internal/naming"
 )
@@ -96,15 +97,15 @@ func TestEachTakeoverGuessesOnce(t *testing.T) {
 	}
 }
 
-type brokenStore struct{}
+type brokenStore struct{ err error }
 
-func (brokenStore) Do(context.Context, naming.Key, naming.Command) (naming.Result, error) {
-	return naming.Result{}, errors.New("no leader")
+func (s brokenStore) Do(context.Context, naming.Key, naming.Command) (naming.Result, error) {
+	return naming.Result{}, s.err
 }
 
 func TestTakeoverRejectsARegistrationThatWouldLoseAnEdit(t *testing.T) {
 	o, r := takeoverOf(&fakeBridge{id: "bridge"}, instance(5))
-	o.cfg.Registry = brokenStore{}
+	o.cfg.Registry = brokenStore{errors.New("no leader")}
 	if _, err := o.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)}); err == nil {
 		t.Error("the registration has succeeded")
 	}
@@ -112,4 +113,11 @@ func TestTakeoverRejectsARegistrationThatWouldLoseAnEdit(t *testing.T) {
 	o.cfg.Registry = r
 	o.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)})
 	r.expect(t, "override 5", "await peers", "register 1", "naming.Deregister")
+}
+
+func TestTakeoverAcceptsARegistrationWhoseCopyHasEnded(t *testing.T) {
+	o, r := takeoverOf(&fakeBridge{id: "bridge"}, instance(5))
+	o.cfg.Registry = brokenStore{errdefs.NotFound("no such instance")}
+	o.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)})
+	r.expect(t, "register 1")
 }

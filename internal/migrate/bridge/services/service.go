@@ -185,7 +185,7 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 		s.copies[hostOf(in)] = in
 	}
 	for _, in := range s.Offline {
-		if r := s.remote[hostOf(in)]; s.TakeOver && r != nil && r.expires != 0 { // it has not left, but gone offline
+		if r := s.remote[hostOf(in)]; s.TakeOver && r != nil && r.retained && !s.disconnected { // it has not left, but gone offline
 			delete(s.remote, hostOf(in))
 		}
 	}

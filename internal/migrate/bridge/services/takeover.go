@@ -34,7 +34,7 @@ func (s *Service) offlineInstances(now naming.Instant, next *naming.Instant) (ou
 		if d.expires == 0 || s.disconnected {
 			d.expires = now.Add(DrainGrace)
 		}
-		if s.remote[h] == nil && now < d.expires {
+		if s.remote[h] == nil && s.copies[h] == nil && now < d.expires {
 			drained[h] = d
 		}
 	}

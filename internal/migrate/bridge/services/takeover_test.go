@@ -126,9 +126,17 @@ func TestTakeoverRemembersADrain(t *testing.T) {
 		then func(*takeover)
 		want []string
 	}{
-		"its client has left": {func(w *takeover) { w.now = w.now.Add(DrainGrace - 1) }, []string{"mirrored a offline"}},
-		"it has stopped":      {func(w *takeover) { w.now = w.now.Add(DrainGrace) }, nil},
-		"the remote is off":   {func(w *takeover) { w.Disconnected(); w.now = w.now.Add(time.Hour) }, []string{"mirrored a offline"}},
+		"its client has left":  {func(w *takeover) { w.now = w.now.Add(DrainGrace - 1) }, []string{"mirrored a offline"}},
+		"it has stopped":       {func(w *takeover) { w.now = w.now.Add(DrainGrace) }, nil},
+		"the remote is off":    {func(w *takeover) { w.Disconnected(); w.now = w.now.Add(time.Hour) }, []string{"mirrored a offline"}},
+		"it has come and gone": {func(w *takeover) { w.publish(entry("a")); w.expect("a"); w.publish() }, nil},
+		"drained during a reconnect": {func(w *takeover) {
+			w.Listed(w.now, []*naming.Instance{entry("a")})
+			w.Disconnected()
+			w.Connected(w.now)
+			w.Listed(w.now, nil)
+			w.Offline = []*naming.Instance{drained}
+		}, []string{"mirrored a offline"}},
 		"online, before a poll": {func(w *takeover) {
 			w.Offline = []*naming.Instance{drained}
 			w.Listed(w.now, []*naming.Instance{entry("a")})
