@@ -198,8 +198,10 @@ has_synced() {
 
 # import_data KINDS FLAGS... leaves its report in $tmp. Exit code 6 also stands for what Nacos does not reveal.
 import_data() {
-    local out
-    out=$(nactor import --from "http://$(nacos_ips | sed -n 1p):8848" --overwrite --json --only "$@" 2>&1 >"$tmp") || [ $? = 6 ] || die "cannot import from Nacos: $out"
+    local out attempts=10 # a large service can take several, and a rerun of the switch would start afresh
+    until out=$(nactor import --from "http://$(nacos_ips | sed -n 1p):8848" --overwrite --json --only "$@" 2>&1 >"$tmp") || [ $? = 6 ]; do
+        [[ $out = *'to resume'* && $((--attempts)) -gt 0 ]] || die "cannot import from Nacos: $out"
+    done
     jq -e '.rejected == []' "$tmp" >/dev/null || die "Nactor rejects some of Nacos's data. Change or delete it there: $(jq -r '.rejected | join("; ")' "$tmp")"
 }
 
