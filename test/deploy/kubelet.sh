@@ -287,8 +287,10 @@ scene_embedded() {
     rejects ERASE_NACOS replace switch
     ERASE_NACOS=true signal STOP switch 'waiting .* for DNS'
     override # after the import, which gets overrides from a Nactor but not from Java
+    api POST '/ns/instance?serviceName=orders&ip=127.0.0.1&port=9&enabled=false&metadata=preserved.ip.delete.timeout=600000' >/dev/null # it never comes back
     kill -CONT $!
     wait $!
+    grep -q 'dropping the instances of .*orders' replace.out
     rejects 'embedded storage' replace back
     replace remove 2>replace.out
     saw_no 'failed|wrong'
