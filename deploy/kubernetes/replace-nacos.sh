@@ -412,7 +412,8 @@ forget() {
 copy_data() {
     stop_bridge
     forget
-    dump services | jq -c "$JQ"'{method: "DELETE", path: "/v1/ns/service", query: key}' | request >/dev/null # an import does not reset settings
+    # An import does not reset settings, and a backup does not show the overrides of absent instances.
+    all_services | jq -c "$JQ"'{method: "DELETE", path: "/v1/ns/service", query: key}' | request >/dev/null
     import_data "$(kinds)"
     forget # the bridge could not tell which imported instances Nacos has deleted since
     if shares_database; then start_bridge --take-over --services '*'; else start_bridge --take-over; fi

@@ -63,6 +63,8 @@ override() {
     api PUT '/ns/instance?serviceName=orders&ip=127.0.0.1&port=2&enabled=false' >/dev/null
     expect "1=5 3=1"
 }
+# overrides prints the port and the inferred fields of each.
+overrides() { kubectl exec nactor-0 -- target/nactor service show orders --json | jq -c '[.. | objects | select(.override) | [.port, .inferred]]'; }
 lists() { [ "$(grep ^round load.out | tail -n 12 | grep -c " $1 at")" = 12 ]; }
 expect() { eventually lists "$1" && echo "$1" >want.new && mv want.new want; }
 goes_on() { for name in "${names[@]}"; do tail -n "+$1" load.out | grep -c "^persistent $name " || return; done; }
@@ -188,8 +190,7 @@ scene_replace() {
     saw_no 'failed|wrong'
     persistent_are '[2]'
     kubectl exec -i nactor-0 -- target/nactor login <<<"$NACTOR_PASSWORD" >login.out 2>&1
-    kubectl exec nactor-0 -- target/nactor service show orders --json >service.out
-    [ "$(jq -c '[.. | objects | select(.override and .port < 3) | [.port, .inferred]]' service.out)" = '[[1,["weight"]],[2,null]]' ]
+    [ "$(overrides | jq -c 'map(.[0])')" = '[1,2,3]' ]
 
     step "  back, with what has changed since, after interruptions, and with a pod down"
     renumber 2 3
@@ -291,6 +292,7 @@ scene_embedded() {
     kill -CONT $!
     wait $!
     grep -q 'dropping the instances of .*orders' replace.out
+    [ "$(overrides | jq -c '.[:2]')" = '[[1,["weight"]],[2,null]]' ]
     rejects 'embedded storage' replace back
     replace remove 2>replace.out
     saw_no 'failed|wrong'
