@@ -11,6 +11,7 @@
 package visibility
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -38,6 +39,8 @@ type Config struct {
 	Position func() uint64
 	// CatchUp returns once this node serves the writes up to another node's position.
 	CatchUp func(ctx context.Context, position uint64) error
+	// MaxWait replaces [MaxWait], if set.
+	MaxWait time.Duration
 }
 
 // Barrier is both ends of the exchange. It is safe for concurrent use.
@@ -54,6 +57,7 @@ type Barrier struct {
 
 // New returns a barrier. [Barrier.Run] must run for as long as it is used.
 func New(cfg Config) *Barrier {
+	cfg.MaxWait = cmp.Or(cfg.MaxWait, MaxWait)
 	return &Barrier{cfg: cfg, queried: wake.New(), peers: map[string]*peer{}, queries: map[string]uint64{}}
 }
 
@@ -65,7 +69,7 @@ func (b *Barrier) Await(ctx context.Context) {
 	for _, id := range unasked {
 		b.cfg.Send(id, &actorpb.ConfigsVisibleQuery{Position: position})
 	}
-	bounded, cancel := context.WithTimeout(ctx, MaxWait)
+	bounded, cancel := context.WithTimeout(ctx, b.cfg.MaxWait)
 	defer cancel()
 	err := b.confirmed.WaitUntil(bounded, func() bool {
 		b.mu.Lock()

@@ -59,5 +59,6 @@ func (n *Node) newAdoptionBarrier() *visibility.Barrier {
 		Send:     func(to string, message proto.Message) { n.send(to, adoptionInbox, message) },
 		Position: n.raft.Index,
 		CatchUp:  n.raft.AwaitIndex,
+		MaxWait:  time.Second, // all clients arrive at once, and the SDKs wait for 3 s
 	})
 }
