@@ -8,6 +8,7 @@ import (
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 )
 
@@ -56,7 +57,7 @@ func (h *handover) run(ctx context.Context) (unseen []string) {
 	watchers.Go(func() {
 		for ctx.Err() == nil {
 			dialed := h.endStopped(ctx)
-			_ = wake.Sleep(ctx, max(copyInterval, time.Duration(dialed)*dialInterval)) // the loop checks ctx
+			_ = wake.Sleep(ctx, max(copyInterval, time.Duration(dialed)*network.ProbeInterval)) // the loop checks ctx
 		}
 	})
 
