@@ -21,8 +21,11 @@ type clientsAPI struct {
 func (c *Client) clients() clientsAPI { return clientsAPI{nacos3{c}, "/v2/ns/client"} }
 func (n nacos3) clients() clientsAPI  { return clientsAPI{n, "/v3/admin/ns/client"} }
 
-// persistentClient ends the ID of the client that Nacos derives from a persistent instance's address.
-const persistentClient = "#false"
+// The endings of the IDs of the clients that Nacos derives from an instance's address.
+const (
+	persistentClient = "#false"
+	heartbeatClient  = "#true"
+)
 
 func persistentClientID(addr naming.Addr) string {
 	return fmt.Sprintf("%s:%d%s", addr.IP, addr.Port, persistentClient)

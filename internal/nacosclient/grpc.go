@@ -68,11 +68,12 @@ type DialOptions struct {
 
 // Conn is a gRPC connection of a 2.x naming client. It does not reconnect.
 type Conn struct {
-	client *Client
-	cc     *grpc.ClientConn
-	stream grpc.ClientStream
-	onPush func(kind string, body []byte)
-	ip     string
+	client   *Client
+	cc       *grpc.ClientConn
+	stream   grpc.ClientStream
+	onPush   func(kind string, body []byte)
+	ip       string
+	asMember bool
 
 	sendMu sync.Mutex // serializes sends on the stream
 	wg     sync.WaitGroup
@@ -114,7 +115,7 @@ func (c *Client) Dial(ctx context.Context, o DialOptions) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn := &Conn{client: c, cc: cc, onPush: o.OnPush, ip: o.ClientIP}
+	conn := &Conn{client: c, cc: cc, onPush: o.OnPush, ip: o.ClientIP, asMember: o.asMember}
 	conn.ctx, conn.cancel = context.WithCancelCause(ctx)
 	if err := conn.setup(o.ClientVersion, labels); err != nil {
 		conn.Close()
@@ -226,9 +227,14 @@ func (c *Conn) receive() {
 
 func (c *Conn) encode(kind string, value any) (*grpcpb.Payload, error) {
 	body, err := json.Marshal(value)
-	metadata := &grpcpb.Metadata{Type: kind, ClientIp: c.ip}
+	metadata := &grpcpb.Metadata{Type: kind, ClientIp: c.ip, Headers: map[string]string{}}
 	if token := c.client.token(); token != "" {
-		metadata.Headers = map[string]string{"accessToken": token}
+		metadata.Headers["accessToken"] = token
+	}
+	if c.asMember { // Nacos 3 requires the server identity
+		for name := range c.client.options.Header {
+			metadata.Headers[name] = c.client.options.Header.Get(name)
+		}
 	}
 	return &grpcpb.Payload{Metadata: metadata, Body: &anypb.Any{Value: body}}, err
 }

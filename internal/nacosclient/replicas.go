@@ -31,7 +31,7 @@ func HasStaleReplicas(version string) bool {
 func RepairReplicas(ctx context.Context, members map[string]*Client) (repaired int, err error) {
 	nodes := map[string]distroNode{}
 	for member, c := range members {
-		conn, err := c.Dial(ctx, DialOptions{ClientVersion: "Nactor", asMember: true})
+		conn, err := c.DialMember(ctx)
 		if err != nil {
 			return 0, err
 		}
@@ -44,11 +44,11 @@ func RepairReplicas(ctx context.Context, members map[string]*Client) (repaired i
 func repairReplicas(ctx context.Context, nodes map[string]distroNode) (repaired int, err error) {
 	revisions := map[string]map[string]int64{} // by client ID and member
 	for member, node := range nodes {
-		var snapshot struct{ ClientSyncDataList []clientData }
-		if _, err := node.read("SNAPSHOT", "", &snapshot); err != nil {
+		clients, err := node.snapshot()
+		if err != nil {
 			return 0, fmt.Errorf("read the clients of %s: %w", member, err)
 		}
-		for _, client := range snapshot.ClientSyncDataList {
+		for _, client := range clients {
 			if revisions[client.ClientID] == nil {
 				revisions[client.ClientID] = map[string]int64{}
 			}
@@ -77,7 +77,7 @@ func repairClient(ctx context.Context, nodes map[string]distroNode, id string, r
 	if !slices.ContainsFunc(members, func(m string) bool { return revisions[m] != revisions[origin] }) {
 		return 0, nil
 	}
-	address, sendsHeartbeats := strings.CutSuffix(id, "#true")
+	address, sendsHeartbeats := strings.CutSuffix(id, heartbeatClient)
 	if sendsHeartbeats { // its revision is a hash
 		if origin, err = nodes[origin].responsibleMember(ctx, address); err != nil {
 			return 0, err
@@ -192,6 +192,13 @@ func (n distroNode) read(operation, id string, value any) (found bool, err error
 		return false, err
 	}
 	return true, json.Unmarshal(content, value)
+}
+
+// snapshot returns the ephemeral clients.
+func (n distroNode) snapshot() ([]clientData, error) {
+	var snapshot struct{ ClientSyncDataList []clientData }
+	_, err := n.read("SNAPSHOT", "", &snapshot)
+	return snapshot.ClientSyncDataList, err
 }
 
 // replace writes a replica with a batch, which sets its revision, and then without.

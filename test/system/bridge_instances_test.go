@@ -3,12 +3,16 @@
 package system
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -220,9 +224,10 @@ func TestBridgeMergesPersistentInstances(t *testing.T) {
 	local("DELETE", 3)
 	s.remote.RegisterPersistent(bridged, persistent(5))
 	s.awaitStatus("2 instances are registered here, 0 only on the remote server")
-	s.awaitStatus("holds registrations") // and not a timeout
 	s.run("bridge verify --json", 6, `"changed": "local"`)
-	s.run("bridge stop", 0)
+	if out := s.run("bridge stop", 0); strings.Contains(out, "incomplete") {
+		t.Errorf("the held write has failed the last sync: %s", out)
+	}
 	if got := strings.ReplaceAll(s.listLocal(), "-", ""); got != app(4).IP+":80 "+app(5).IP+":80" { // healthy or not
 		t.Errorf("the local server lists %q, want 4 and 5", got)
 	}
@@ -255,4 +260,52 @@ func TestBridgeTakesOver(t *testing.T) {
 	if list := s.local.list("s"); len(list) != 1 || list[0].IP != heavy.IP || list[0].Weight != 5 {
 		t.Errorf("got %+v, want only %s, with the weight 5", list, heavy.IP)
 	}
+}
+
+// The remote stops its pushes, sends its clients away, and ends.
+func TestTakeoverDropsWhatStopsOnTheWay(t *testing.T) {
+	t.Parallel()
+	s, _ := newBridgeTest(t, "2.5.1")
+	var probes atomic.Int32
+	provider := httptest.NewUnstartedServer(nil)
+	provider.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+		if state == http.StateNew {
+			probes.Add(1)
+		}
+	}
+	provider.Start()
+	defer provider.Close()
+	stopping := app(0)
+	stopping.IP, stopping.Port = "127.0.0.1", provider.Listener.Addr().(*net.TCPAddr).Port
+	s.remote.Register("stopping", bridged, stopping)
+	s.registerRemote(1)
+	s.registerRemote(2)
+	s.start("--take-over")
+	awaitProbe := func() {
+		t.Helper()
+		proctest.Eventually(t, proctest.Timeout, "a probe", func() error {
+			if probes.Swap(0) == 0 {
+				return errors.New("none has arrived")
+			}
+			return nil
+		})
+	}
+	awaitProbe()
+	s.remote.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		frozen := strings.HasSuffix(r.URL.Path, "/operator/switches")
+		if frozen {
+			fmt.Fprint(w, `{"pushEnabled": false}`)
+		}
+		return frozen
+	})
+	awaitProbe()          // only a frozen remote causes a second one
+	s.deregisterRemote(1) // it has been sent away
+	s.deregisterLocal(2)  // likewise, and has then stopped
+	provider.Close()
+	proctest.Eventually(t, proctest.Timeout, "only the running application to be listed", func() error {
+		if got := s.listLocal(); got != app(1).IP+":80" {
+			return errors.New(got)
+		}
+		return nil
+	})
 }

@@ -22,6 +22,7 @@ const (
 	planFile          = "plan.json"
 	storeDir          = "store"
 	instancesFile     = "instances"
+	registeredFile    = "registered.json"
 	lastInstancesFile = "last-instances" // the ephemeral ones, when a return closed the ports
 	restoredFile      = "restored"       // this machine has given Java the services
 	exportDir         = "export"

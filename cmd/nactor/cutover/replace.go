@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -16,6 +18,7 @@ import (
 	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
 	"nactor/persistence/file"
@@ -166,7 +169,7 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 			p.Origin.At = p.Began
 			return r.peers.stageOnAll(ctx, &batch{Plan: p})
 		}
-		from := source{java: r.java.SyncAPI(r.version), others: map[settings.Peer]*nacosclient.SyncAPI{}}
+		from := source{java: r.java.SyncAPI(r.version), others: map[settings.Peer]*nacosclient.SyncAPI{}, registered: r.readRegistered}
 		for _, member := range r.peers.members[1:] {
 			client := r.clientOf(member)
 			defer client.Close()
@@ -174,6 +177,33 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 		}
 		return from.copy(ctx, p, r.peers.stageOnAll)
 	})
+}
+
+func (r *replacement) readRegistered(ctx context.Context, services []service) copies.Registered {
+	persistent := map[naming.Addr]bool{}
+	for _, s := range services {
+		for _, in := range s.Instances {
+			if !in.Ephemeral {
+				persistent[naming.Addr{IP: in.IP, Port: in.Port}] = true
+			}
+		}
+	}
+	var read nacosclient.Registrations
+	conn, err := r.java.DialMember(ctx)
+	if err == nil {
+		defer conn.Close()
+		read, err = conn.Registrations(ctx, slices.Collect(maps.Keys(persistent)))
+	}
+	if err != nil {
+		fmt.Fprintf(r.Out, "(a change that an application makes in the pause will count as an operator's: %v) ", err)
+	}
+	registered := copies.Registered{}
+	for key, instances := range read {
+		for _, in := range instances {
+			registered.Add(key, in)
+		}
+	}
+	return registered
 }
 
 func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
@@ -231,7 +261,7 @@ func (r *replacement) printSummary(pause time.Duration) {
 			pause.Seconds(), clock(r.killedAt.Add(time.Second)), clock(r.plan.Origin.At.Add(-listLag)), clock(r.plan.Began))
 	}
 	if r.hasServices() {
-		fmt.Fprintf(r.Out, "Values that applications now register differently are kept as inferred overrides. In a minute, list them:\n"+
+		fmt.Fprintf(r.Out, "Values that operators have set are kept as inferred overrides. In a minute, list them:\n"+
 			"  nactor events --kind %s --server %s\n", events.OverrideInferred, r.Config.Self())
 	}
 	if r.plan.Origin.OldTokenKey {

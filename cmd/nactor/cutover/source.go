@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"nactor/internal/backup"
+	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
@@ -17,10 +18,11 @@ import (
 
 // batch is what has changed in Java since the previous one. The first has everything.
 type batch struct {
-	Number   int
-	Plan     plan
-	Switches []*backup.Switch // in the first only
-	Services []service
+	Number     int
+	Plan       plan
+	Switches   []*backup.Switch  // in the first only
+	Registered copies.Registered // likewise
+	Services   []service
 }
 
 // service is the whole state of a service. One that is gone has only its key.
@@ -41,6 +43,8 @@ const (
 type source struct {
 	java   *nacosclient.SyncAPI
 	others map[settings.Peer]*nacosclient.SyncAPI
+	// registered reads the registrations of the services, as far as Java reveals them.
+	registered func(context.Context, []service) copies.Registered
 }
 
 // copy stages batches until the last one is recent.
@@ -71,6 +75,9 @@ func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *b
 		}
 		if b.Services, err = readChanges(ctx, java, listed, copied); err != nil {
 			return err
+		}
+		if number == 0 {
+			b.Registered = s.registered(ctx, b.Services)
 		}
 		if err := stage(ctx, b); err != nil {
 			return err

@@ -32,10 +32,11 @@ type stagedStore struct {
 	home      string
 	clustered bool
 
-	store     *standalone.Store
-	batches   int
-	records   map[naming.Key][]naming.Record
-	instances map[naming.Key][]byte // the entries of the snapshot
+	store      *standalone.Store
+	batches    int
+	registered copies.Registered
+	records    map[naming.Key][]naming.Record
+	instances  map[naming.Key][]byte // the entries of the snapshot
 }
 
 func openStore(dir string) (*standalone.Store, error) {
@@ -52,13 +53,21 @@ func (s *stagedStore) apply(ctx context.Context, b *batch, member int) error {
 		if err := s.create(ctx, b, member); err != nil {
 			return fmt.Errorf("create the store: %w", err)
 		}
+		s.registered = b.Registered
+		data, err := json.Marshal(b.Registered)
+		if err == nil {
+			err = files.WriteAtomic(path(s.home, registeredFile), data, 0o600)
+		}
+		if err != nil {
+			return err
+		}
 	}
 	var outdated, current []naming.Record
 	for _, next := range b.Services {
 		for _, r := range s.records[next.Key] {
 			outdated = append(outdated, naming.Record{Kind: r.Kind, Key: r.Key, Addr: r.Addr, Delete: true})
 		}
-		records, registrations := copies.Of(next.Key, next.Instances, b.Plan.Origin.At)
+		records, registrations := copies.Of(next.Key, next.Instances, s.registered, b.Plan.Origin.At)
 		if next.Meta != nil {
 			records = append(records, naming.Record{Kind: naming.RecordService, Key: next.Key, Service: next.Meta})
 		}
@@ -151,10 +160,11 @@ func Install(ctx context.Context, cfg *settings.Config) error {
 	}
 	snapshot, err := os.ReadFile(path(cfg.Home, instancesFile))
 	if err == nil {
+		registered, _ := os.ReadFile(path(cfg.Home, registeredFile)) // an earlier release stages none
 		err = errors.Join(
 			recovery.Install(cfg.DataDir(), path(cfg.Home, storeDir), members),
 			ephemeral.Install(cfg.DataDir(), clustered, snapshot),
-			copies.FirstStart{DataDir: cfg.DataDir()}.Begin(),
+			copies.FirstStart{DataDir: cfg.DataDir()}.Begin(registered),
 			os.RemoveAll(filepath.Join(cfg.DataDir(), settings.GossipFile)), // of an earlier cluster
 		)
 	}

@@ -45,10 +45,11 @@ func (n *Node) adoptCopies() error {
 	}
 	first := copies.FirstStart{DataDir: n.cfg.DataDir()}
 	cfg := n.copiesConfig()
-	cfg.Origin, cfg.FirstStart = origin, first.Pending()
+	cfg.Origin = origin
+	cfg.Registered, cfg.FirstStart = first.Read()
 	n.adopter = copies.NewAdopter(cfg)
 	n.background(n.adopter.Run)
-	if first.Pending() {
+	if cfg.FirstStart {
 		n.background(func(ctx context.Context) { n.endFirstStart(ctx, first) })
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"nactor/internal/backup/server"
@@ -29,8 +30,9 @@ type Config struct {
 
 // Bridge runs this node's part of the bridge.
 type Bridge struct {
-	cfg    Config
-	claims claimCache
+	cfg      Config
+	claims   claimCache
+	takeover atomic.Pointer[takeover] // nil unless one runs
 
 	mu      sync.Mutex
 	session *session
@@ -83,6 +85,7 @@ func (b *Bridge) Run(ctx context.Context) {
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	wg.Go(func() { b.maintainClaims(ctx) })
+	wg.Go(func() { b.runTakeovers(ctx) })
 	t := time.NewTicker(pollInterval)
 	defer t.Stop()
 	stop := func(bool) {}

@@ -77,7 +77,8 @@ func (c *claimCache) needed(key naming.Key, in *naming.Instance) bool {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	settings, _ := c.settings.Load()
-	return !c.loaded || settings != nil && settings.On() || c.shards[claimsDocumentName(key)].Imported[importedName(key, instancePart(in))]
+	running := settings != nil && settings.On()
+	return !c.loaded || running || c.shards[claimsDocumentName(key)].Imported[importedName(key, instancePart(in))]
 }
 
 // snapshot returns the shards that are not empty.

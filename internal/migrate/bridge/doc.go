@@ -11,7 +11,7 @@
 // disappears when one node dies. One of the two, the leader, also mirrors the remote's instances
 // and syncs the durable objects: namespaces, configs and persistent instances. For those,
 // compare.go reads both sides, syncer.go schedules, and reconcile.go writes. offline.go syncs the
-// offline state of ephemeral instances.
+// offline state of ephemeral instances. takeover.go, registrations.go and stopped.go serve a takeover.
 //
 // Imports: its subpackages, configs, backup/server, naming.
 package bridge

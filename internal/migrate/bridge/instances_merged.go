@@ -48,10 +48,14 @@ func (w mergedWriter) writeLocal(ctx context.Context, p merge.Plan) error {
 	return w.do(ctx, naming.Register{Instance: withInstanceFields(w.remote, nil, nil)})
 }
 
+// failIfHeld is for a Nacos that is about to be switched off, and holds its clients' writes with
+// "100 Continue". Waiting for the timeout of each would delay the copying of its last changes.
+func failIfHeld(ctx context.Context) context.Context {
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got1xxResponse: func(int, textproto.MIMEHeader) error { return errHeld }})
+}
+
 func (w mergedWriter) writeRemote(ctx context.Context, p merge.Plan) error {
-	// A Nacos that is about to be switched off holds its clients' writes with "100 Continue". Waiting
-	// for the timeout of each would delay the copying of its last changes.
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{Got1xxResponse: func(int, textproto.MIMEHeader) error { return errHeld }})
+	ctx = failIfHeld(ctx)
 	if p.Action != merge.CreateRemote {
 		return w.instanceWriter.writeRemote(ctx, p)
 	}

@@ -82,6 +82,9 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 				f.takeOffline(ctx, key, rules[key], update)
 			}
 			for _, m := range mismatches {
+				if m.Fix == services.Pull && s.takeover.Load().offlineByItself(key, m.Remote) {
+					continue // its application has come online since, here
+				}
 				if note := f.resolve(ctx, key, rules[key], m); note != "" {
 					differences = append(differences, ephemeralDifference(key, m, note))
 				}

@@ -76,7 +76,9 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 			default:
 				wrote, err := y.apply(ctx, o, sent)
 				reread = reread || wrote
-				if err != nil {
+				if errors.Is(err, errHeld) { // no failure, which would keep the remote's last changes from being synced
+					again = true
+				} else if err != nil {
 					failed[o.part] = fmt.Errorf("%s %s: %w", o.kind, o.name, err)
 				}
 			}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"nactor/internal/logging"
@@ -29,6 +30,7 @@ type session struct {
 	cfg          Config
 	settings     Settings
 	server       *nacos.Server
+	takeover     *atomic.Pointer[takeover] // the bridge's
 	mirrorClient *naming.Client
 	sem          chan struct{}
 	recordSem    chan struct{} // limits concurrent writes of remote records
@@ -102,6 +104,7 @@ func (b *Bridge) newSession(settings Settings, serverIndex int) (*session, error
 		cfg:          b.cfg,
 		settings:     settings,
 		server:       server,
+		takeover:     &b.takeover,
 		logLimit:     new(logging.Limiter),
 		mirrorClient: naming.MirrorClient(b.cfg.ProcessID()),
 		sem:          make(chan struct{}, maxInFlight),
@@ -298,6 +301,13 @@ func (s *session) setConnErr(err error) {
 	if !errors.Is(err, context.Canceled) && s.logLimit.Allow(time.Now(), connErrLogInterval) {
 		s.cfg.Logger.Warn("the bridge is not connected to the remote server; retrying", "err", err)
 	}
+}
+
+// connected reports whether the publisher is connected.
+func (s *session) connected() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.connErr == nil
 }
 
 // shouldFailOver reports whether the session has been disconnected for so long that the next remote

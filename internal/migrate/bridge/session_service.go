@@ -112,6 +112,9 @@ func (s *session) mirror(ctx context.Context, key naming.Key, svc *service, view
 	}
 	plan := svc.rules.Step(s.cfg.Clock.Now(), view, s.mirrorClient)
 	svc.nextSync = plan.Next
+	if len(plan.Ended) > 0 {
+		s.wg.Go(func() { s.deregisterEnded(ctx, key, plan.Ended) })
+	}
 	if len(plan.Local) > 0 {
 		svc.busy = true
 		s.wg.Go(func() { s.executePlan(ctx, key, plan.Local) })

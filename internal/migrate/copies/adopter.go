@@ -23,7 +23,7 @@ type Adopter struct {
 	used    wake.Signal
 }
 
-// Config configures an [Adopter] or a [Takeover]. Only the former uses Origin and FirstStart.
+// Config configures an [Adopter] or a [Takeover]. Only the former uses Origin, FirstStart and Registered.
 type Config struct {
 	Logger     *slog.Logger
 	Record     func(events.Event)
@@ -31,6 +31,7 @@ type Config struct {
 	Reader     naming.Reader
 	Origin     Origin
 	FirstStart bool // otherwise nothing is guessed; see [FirstStart]
+	Registered Registered
 	// AwaitPeers waits, for a limited time, until the other nodes serve this node's durable writes.
 	AwaitPeers func(context.Context)
 }
@@ -116,7 +117,7 @@ func (a *Adopter) adopt(ctx context.Context, key naming.Key, instances []*naming
 			continue
 		}
 		if a.cfg.FirstStart {
-			a.logFailure(t, a.cfg.guess(ctx, t, slices.Concat(original, listed), registered))
+			a.logFailure(t, a.cfg.guess(ctx, t, slices.Concat(original, listed), registered, a.cfg.Registered.at(t)))
 		}
 		selfDisabled[t] = offline(original) && offline(registered)
 	}

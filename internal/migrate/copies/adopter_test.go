@@ -2,9 +2,13 @@ package copies
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"iter"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -69,7 +73,11 @@ func (r *recorder) expect(t *testing.T, want ...string) {
 
 // adopterOf returns the adopter of a node that has started with copies of what Java listed.
 func adopterOf(listed ...*naming.Instance) (*Adopter, *recorder) {
-	records, registrations := Of(key, listed, time.Now())
+	return adopterKnowing(nil, listed...)
+}
+
+func adopterKnowing(own Registered, listed ...*naming.Instance) (*Adopter, *recorder) {
+	records, registrations := Of(key, listed, own, time.Now())
 	saved := naming.Saved{Key: key, Overrides: map[naming.Addr]*naming.Override{}}
 	for _, r := range records {
 		if r.Kind == naming.RecordOverride {
@@ -84,7 +92,7 @@ func adopterOf(listed ...*naming.Instance) (*Adopter, *recorder) {
 	r := &recorder{view: saved.View(naming.V2)}
 	return NewAdopter(Config{
 		Logger: slog.New(slog.DiscardHandler), Record: func(e events.Event) { r.guessed = append(r.guessed, e.Changed...) },
-		Registry: r, Reader: r, Origin: Origin{At: time.Now()}, FirstStart: true, AwaitPeers: r.awaitPeers,
+		Registry: r, Reader: r, Origin: Origin{At: time.Now()}, FirstStart: true, Registered: own, AwaitPeers: r.awaitPeers,
 	}), r
 }
 
@@ -94,6 +102,42 @@ func instance(weight float64, metadata ...string) *naming.Instance {
 		in.Metadata = append(in.Metadata, naming.Pair{Key: pair[0], Value: pair[1]})
 	}
 	return in
+}
+
+func TestChangeDuringThePauseIsNoOverride(t *testing.T) {
+	online, offline := instance(1), instance(1)
+	offline.Enabled = false
+	for name, c := range map[string]struct{ before, after *naming.Instance }{
+		"goes offline": {online, offline},
+		"comes online": {offline, online},
+		"weight":       {instance(5), online},
+		"metadata":     {instance(1, "v", "1"), online},
+	} {
+		t.Run(name, func(t *testing.T) {
+			own, first := Registered{}, FirstStart{DataDir: t.TempDir()}
+			own.Add(key, c.before)
+			data, err := json.Marshal(own)
+			if err = errors.Join(err, os.MkdirAll(filepath.Dir(first.path()), 0o700), first.Begin(data)); err != nil {
+				t.Fatal(err)
+			}
+			own, _ = first.Read()
+			a, r := adopterKnowing(own, c.before)
+			if len(r.view.Overrides) > 0 {
+				t.Error("the copy has an override")
+			}
+			a.Connections(r).Connect(naming.ConnectionInfo{}).Publish(t.Context(), key, []*naming.Instance{c.after})
+			r.expect(t, "publish")
+		})
+	}
+}
+
+func TestOfflineInstanceWithHeartbeatsStaysOffline(t *testing.T) {
+	in, own := instance(1), Registered{}
+	in.Enabled, in.Precedence = false, naming.ByHeartbeat
+	own.Add(key, in)
+	if _, r := adopterKnowing(own, in); !r.view.Overrides[in.Addr()].Offline() {
+		t.Error("the copy has no override")
+	}
 }
 
 func TestFirstRegistrationRevealsTheOverride(t *testing.T) {

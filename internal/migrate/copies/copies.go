@@ -41,11 +41,14 @@ func ReadOrigin(store document.Store) (o Origin, err error) {
 }
 
 // Of returns the durable records and the ephemeral registrations that reproduce the instances which
-// Java lists for a service. An offline state is taken for an override, so that no registration ends it.
-func Of(key naming.Key, listed []*naming.Instance, at time.Time) (records []naming.Record, registrations []naming.Registration) {
+// Java lists for a service. An offline state is taken for an override, so that no registration ends it,
+// unless it is known to be the application's own.
+func Of(key naming.Key, listed []*naming.Instance, own Registered, at time.Time) (records []naming.Record, registrations []naming.Registration) {
 	version := naming.Version{Time: uint64(at.UnixNano())}
 	for addr, twins := range byAddr(listed) {
-		if offline(twins) {
+		// A rollback registers a drained persistent instance as offline.
+		byItself := twins[0].Ephemeral && isOwn(naming.EnabledField, twins[0], own.at(target{key, addr}))
+		if offline(twins) && !byItself {
 			override := &naming.Override{Weight: twins[0].Weight, InheritsWeight: true}
 			records = append(records, naming.Record{Kind: naming.RecordOverride, Key: key, Addr: addr, Override: override})
 			for i := range twins {

@@ -8,9 +8,10 @@ import (
 	"nactor/internal/naming"
 )
 
-// guess keeps the values of the copies that a registration lacks.
-func (c *Config) guess(ctx context.Context, t target, copied, registered []*naming.Instance) error {
-	patch := edits(copied, registered)
+// guess keeps the values of the copies that a registration lacks. own is what the application is known to
+// have registered with Nacos: those values are not an operator's.
+func (c *Config) guess(ctx context.Context, t target, copied, registered, own []*naming.Instance) error {
+	patch := edits(copied, registered, own)
 	if v := c.Reader.View(t.Key); v != nil {
 		patch.Guesses = patch.Guesses.Without(v.Overrides[t.Addr].Sets)
 	}
@@ -40,21 +41,21 @@ func (c *Config) infer(ctx context.Context, t target, copied *naming.Instance, p
 var revisionKeys = []string{"timestamp", "dubbo.metadata.revision"}
 
 // edits returns the values that all copies at an address have, and a registration lacks.
-func edits(copied, registered []*naming.Instance) naming.Patch {
+func edits(copied, registered, own []*naming.Instance) naming.Patch {
 	first := copied[0]
-	patch := naming.Patch{Addr: first.Addr(), Guesses: guessesAbout(naming.WeightField, copied, registered)}
+	patch := naming.Patch{Addr: first.Addr(), Guesses: guessesAbout(naming.WeightField, copied, registered, own)}
 	if patch.Guesses != nil {
 		patch.Weight = new(first.Weight)
 	}
 	if first.Enabled && offline(registered) { // it starts offline, and a deployment script brings it online
-		if found := guessesAbout(naming.EnabledField, copied, registered); found != nil {
+		if found := guessesAbout(naming.EnabledField, copied, registered, own); found != nil {
 			patch.Enabled, patch.Guesses = new(true), append(patch.Guesses, found...)
 		}
 	}
 	var metadata naming.Metadata
 	var guesses naming.Guesses
 	for _, pair := range first.Metadata {
-		found := guessesAbout(naming.MetadataField(pair.Key), copied, registered)
+		found := guessesAbout(naming.MetadataField(pair.Key), copied, registered, own)
 		if found == nil {
 			continue
 		}
@@ -71,10 +72,10 @@ func edits(copied, registered []*naming.Instance) naming.Patch {
 	return patch
 }
 
-// guessesAbout returns nil unless the copies agree on a field, and a registration differs.
-func guessesAbout(f naming.Field, copied, registered []*naming.Instance) (guesses naming.Guesses) {
+// guessesAbout returns nil unless the copies agree on a field, a registration differs, and the value is not own.
+func guessesAbout(f naming.Field, copied, registered, own []*naming.Instance) (guesses naming.Guesses) {
 	differs := func(in *naming.Instance) bool { return f.Of(in) != f.Of(copied[0]) }
-	if slices.ContainsFunc(copied, differs) || !slices.ContainsFunc(registered, differs) {
+	if slices.ContainsFunc(copied, differs) || !slices.ContainsFunc(registered, differs) || isOwn(f, copied[0], own) {
 		return nil
 	}
 	varies := func(in *naming.Instance) bool { return f.Of(in) != f.Of(registered[0]) }
@@ -87,4 +88,8 @@ func guessesAbout(f naming.Field, copied, registered []*naming.Instance) (guesse
 		}
 	}
 	return guesses
+}
+
+func isOwn(f naming.Field, copied *naming.Instance, own []*naming.Instance) bool {
+	return slices.ContainsFunc(own, func(in *naming.Instance) bool { return f.Of(in) == f.Of(copied) })
 }

@@ -23,6 +23,9 @@ type Bridge interface {
 	TakingOver(naming.Key) string
 	// Claimed reports whether a persistent instance was registered at any node during this bridge.
 	Claimed(naming.Key, *naming.Instance) bool
+	// Registered returns what applications are known to have registered on the remote at an instance's address,
+	// the latest first.
+	Registered(naming.Key, *naming.Instance) []*naming.Instance
 }
 
 // NewTakeover returns the Takeover of a node.
@@ -40,7 +43,9 @@ func (o *Takeover) adopt(ctx context.Context, key naming.Key, instances []*namin
 	addrs := byAddr(instances)
 	for addr, registered := range addrs {
 		t := target{key, addr}
-		if by, _ := o.arrived.Load(t); by == bridge || !registered[0].Ephemeral && o.bridge.Claimed(key, registered[0]) {
+		by, _ := o.arrived.Load(t)
+		claimed := !registered[0].Ephemeral && o.bridge.Claimed(key, registered[0])
+		if by == bridge || claimed {
 			continue
 		}
 		err := o.keepEdits(ctx, t, registered)
@@ -65,18 +70,21 @@ func (o *Takeover) keepEdits(ctx context.Context, t target, registered []*naming
 		return nil
 	}
 	copied := slices.DeleteFunc(slices.Clone(naming.AtHost(v.Instances, t.IP, t.Port)), func(in *naming.Instance) bool {
-		return in.Cluster != t.Cluster || in.Ephemeral != registered[0].Ephemeral || in.Ephemeral && !in.Client.IsMirror()
+		fromApplication := in.Ephemeral && !in.Client.IsMirror()
+		return in.Cluster != t.Cluster || in.Ephemeral != registered[0].Ephemeral || fromApplication
 	})
 	if len(copied) == 0 {
 		return nil
 	}
-	if offline(copied) && !offline(registered) && !v.Overrides[t.Addr].SetsEnabled() {
+	own := o.bridge.Registered(t.Key, copied[0])
+	drained := offline(copied) && !offline(registered) && !isOwn(naming.EnabledField, copied[0], own)
+	if drained && !v.Overrides[t.Addr].SetsEnabled() {
 		drain := naming.Patch{Addr: t.Addr, Enabled: new(false)} // no guess, because no registration may end it
 		if err := o.cfg.infer(ctx, t, copied[0], drain, []string{string(naming.EnabledField)}); err != nil {
 			return err
 		}
 	}
-	return o.cfg.guess(ctx, t, copied, registered)
+	return o.cfg.guess(ctx, t, copied, registered, own)
 }
 
 // unmirror removes the mirrored instances at an address, which the bridge cannot do once the remote is off.
@@ -113,6 +121,9 @@ func (r takeoverRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Com
 	case naming.Register:
 		registered = c.Instance
 	case naming.Beat:
+		if err := r.registerOwn(ctx, target{key, c.Addr}); err != nil {
+			return result, err
+		}
 		registered = c.Instance
 	case naming.Deregister:
 		if c.Ephemeral {
@@ -127,6 +138,27 @@ func (r takeoverRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Com
 		return err
 	})
 	return result, err
+}
+
+// registerOwn repeats, at the first heartbeat, what the application had registered on the remote. Its SDK
+// would register less: an offline instance as online, or one without its metadata.
+func (r takeoverRegistry) registerOwn(ctx context.Context, t target) error {
+	v := r.takeover.cfg.Reader.View(t.Key)
+	if v == nil {
+		return nil
+	}
+	listed := v.FindClient(t.IP, t.Port, true)
+	if listed == nil || !listed.Client.IsMirror() || listed.Cluster != t.Cluster {
+		return nil
+	}
+	own := r.takeover.bridge.Registered(t.Key, listed)
+	if len(own) == 0 {
+		return nil
+	}
+	in := withHeartbeats(own[0])
+	in.ID, in.Cluster = listed.ID, listed.Cluster
+	_, err := r.Do(ctx, t.Key, naming.Register{Instance: in})
+	return err
 }
 
 // Connections wraps the connections of 2.x clients.

@@ -14,11 +14,14 @@ import (
 type fakeBridge struct {
 	id      string
 	claimed bool
+	own     []*naming.Instance
 }
 
 func (b *fakeBridge) TakingOver(naming.Key) string { return b.id }
 
 func (b *fakeBridge) Claimed(naming.Key, *naming.Instance) bool { return b.claimed }
+
+func (b *fakeBridge) Registered(naming.Key, *naming.Instance) []*naming.Instance { return b.own }
 
 // takeoverOf returns the takeover of a node that lists the instances. Ephemeral ones are mirrored.
 func takeoverOf(bridge *fakeBridge, listed ...*naming.Instance) (*Takeover, *recorder) {
@@ -62,12 +65,45 @@ func TestTakeoverKeepsEdits(t *testing.T) {
 	}
 }
 
+func TestTakeoverTellsAnApplicationsChangeFromAnEdit(t *testing.T) {
+	online, offline := instance(1), instance(1)
+	offline.Enabled = false
+	for name, c := range map[string]struct {
+		own, listed, registered *naming.Instance
+		override                string
+	}{
+		"goes offline":                            {online, online, offline, ""},
+		"was brought online":                      {offline, online, offline, "override enabled=true"},
+		"comes online":                            {offline, offline, online, ""},
+		"was drained":                             {online, offline, online, "override enabled=false"},
+		"changes its weight":                      {instance(5), instance(5), instance(2), ""},
+		"changes its metadata":                    {instance(1, "v", "1"), instance(1, "v", "1"), instance(1, "v", "2"), ""},
+		"does that, and has an operator's weight": {instance(1, "v", "1"), instance(5, "v", "1"), instance(1, "v", "2"), "override 5"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o, r := takeoverOf(&fakeBridge{id: "bridge", own: []*naming.Instance{c.own}}, c.listed)
+			o.Connections(r).Connect(naming.ConnectionInfo{}).Publish(t.Context(), key, []*naming.Instance{c.registered})
+			want := []string{"publish", "naming.Deregister"}
+			if c.override != "" {
+				want = append([]string{c.override, "await peers"}, want...)
+			}
+			r.expect(t, want...)
+		})
+	}
+}
+
 func TestTakeoverOverHTTP(t *testing.T) {
 	o, r := takeoverOf(&fakeBridge{id: "bridge"}, instance(5))
 	o.HTTP(r).Do(t.Context(), key, naming.Beat{Addr: instance(1).Addr(), Instance: instance(1)})
 	r.expect(t, "override 5", "await peers", "naming.Beat", "naming.Deregister")
 	o.HTTP(r).Do(t.Context(), key, naming.Deregister{Addr: instance(1).Addr(), Ephemeral: true})
 	r.expect(t, "naming.Deregister", "naming.Deregister")
+}
+
+func TestFirstHeartbeatRepeatsTheKnownRegistration(t *testing.T) {
+	o, r := takeoverOf(&fakeBridge{id: "bridge", own: []*naming.Instance{instance(2)}}, instance(5))
+	o.HTTP(r).Do(t.Context(), key, naming.Beat{Addr: instance(1).Addr()})
+	r.expect(t, "override 5", "await peers", "register 2", "naming.Deregister", "naming.Beat")
 }
 
 func TestEachTakeoverGuessesOnce(t *testing.T) {

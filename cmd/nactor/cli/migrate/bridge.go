@@ -64,7 +64,8 @@ applications move without a restart.
 
 With --take-over, an instance keeps the values that the remote server lists, as overrides,
 when its application first registers here. Use it only if they all move here without a
-restart, and the remote server is then switched off. It needs 2.0 mode.`,
+restart, and the remote server is then switched off. It needs 2.0 mode. The bridge connects
+to the instances' ports, in order to drop those that stop on the way.`,
 		Example: `  # Show what would be synced
   nactor bridge start --to http://old-nacos:8848 --dry-run
 

@@ -86,8 +86,9 @@ type remoteInstance struct {
 	marked    bool             // persistent, with this bridge's mark
 
 	// Only in a takeover:
-	batch []*naming.Instance // all entries at its address
-	moved bool               // its heartbeats come here, so the remote's entry is only yet to expire
+	batch    []*naming.Instance // all entries at its address
+	mirrored bool               // the last view had its mirrored instance
+	moved    bool               // its application has come here or has ended, so the remote's entry is outdated
 }
 
 // Connected records that the remote has been connected since the given time.
@@ -108,8 +109,13 @@ func (s *Service) Disconnected() {
 }
 
 // OwnerChanged records that the service may have a new owner, which does not know the standby
-// instances.
-func (s *Service) OwnerChanged() { s.standby = nil }
+// instances, and may lack mirrored ones.
+func (s *Service) OwnerChanged() {
+	s.standby = nil
+	for _, r := range s.remote {
+		r.mirrored, r.moved = false, false
+	}
+}
 
 // Listed applies a full list of the remote's instances.
 func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
@@ -124,7 +130,8 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		}
 		prev, r := before[h], &remoteInstance{Instance: in, marked: marked, copied: marked}
 		if prev != nil {
-			r.copied, r.moved = marked || prev.copied && !prev.marked, prev.moved
+			r.copied = marked || prev.copied && !prev.marked
+			r.mirrored, r.moved = prev.mirrored, prev.moved
 			if prev.Healthy && !in.Healthy && !prev.copied && now < s.graceEnd {
 				r = &remoteInstance{Instance: prev.Instance, retained: true, expires: min(now.Add(HeartbeatGrace), s.graceEnd), unhealthy: in}
 				if prev.unhealthy != nil {
@@ -167,6 +174,7 @@ func (s *Service) Omit(omit func(*naming.Instance) bool) {
 type Plan struct {
 	Local  []naming.Command   // to execute locally, in any order
 	Remote []*naming.Instance // all copies that must be registered on the remote
+	Ended  []*naming.Instance // to deregister on the remote, in a takeover
 	Next   naming.Instant     // when to call Step again without an event; 0 for never
 }
 
@@ -185,13 +193,17 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 		s.copies[hostOf(in)] = in
 	}
 	for _, in := range s.Offline {
-		if r := s.remote[hostOf(in)]; s.TakeOver && r != nil && r.retained && !s.disconnected { // it has not left, but gone offline
+		r := s.remote[hostOf(in)]
+		unlisted := r != nil && r.retained && !s.disconnected
+		if s.TakeOver && unlisted { // it has not left, but gone offline
 			delete(s.remote, hostOf(in))
 		}
 	}
 	for h, r := range s.remote {
 		r.copied = r.copied || s.copies[h] != nil
-		r.moved = r.moved || s.TakeOver && s.copies[h] != nil && s.copies[h].Client == nil
+		if s.TakeOver && r.noteMove(view, s.copies[h] != nil) {
+			p.Ended = append(p.Ended, r.Instance)
+		}
 		switch {
 		case !r.retained:
 		case s.disconnected && (s.copies[h] != nil || view.FindClient(h.ip, h.port, false) != nil):

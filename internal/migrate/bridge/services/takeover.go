@@ -51,6 +51,16 @@ func (s *Service) offlineInstances(now naming.Instant, next *naming.Instant) (ou
 	return out
 }
 
+// noteMove sets r.moved. It reports whether the mirrored instance has just ended locally: it was
+// deregistered here, or its port has closed.
+func (r *remoteInstance) noteMove(view *naming.View, registered bool) (ended bool) {
+	in := view.FindClient(r.IP, r.Port, true)
+	ended = r.mirrored && !r.moved && in == nil && view.FindClient(r.IP, r.Port, false) == nil
+	r.mirrored = in != nil && in.Client.IsMirror()
+	r.moved = r.moved || registered || ended
+	return ended
+}
+
 // withoutBatches returns a view without the publications of [Service.mirrorBatches].
 func withoutBatches(view *naming.View) *naming.View {
 	if !slices.ContainsFunc(view.All(), isMirroredBatch) {
@@ -66,7 +76,9 @@ func isMirroredBatch(in *naming.Instance) bool { return in.Published() && in.Cli
 // mirrorBatches mirrors several entries at one address, such as Dubbo's protocols on one port. Only
 // a publication can hold those. It hides the ordinary mirrored instance.
 func (s *Service) mirrorBatches(view *naming.View, mirror *naming.Client) (commands []naming.Command) {
-	awaited := func(r *remoteInstance) bool { return r != nil && !r.copied && (r.retained || len(r.batch) > 1) }
+	awaited := func(r *remoteInstance) bool {
+		return r != nil && !r.copied && !r.moved && (r.retained || len(r.batch) > 1)
+	}
 	for h, r := range s.remote {
 		if !awaited(r) || r.retained {
 			continue

@@ -155,7 +155,7 @@ func TestTakeoverRemembersADrain(t *testing.T) {
 	}
 }
 
-// The remote lists a 1.x client until its heartbeats have timed out there.
+// The remote lists a 1.x client until its heartbeats have timed out there, and a 2.x client until its next push.
 func TestTakeoverEndsWithALocalDeregistration(t *testing.T) {
 	w := newTakeover(t, entry("a"))
 	w.expect("mirrored a")
@@ -163,5 +163,26 @@ func TestTakeoverEndsWithALocalDeregistration(t *testing.T) {
 	w.expect("a")
 	w.do(naming.Deregister{Addr: entry("a").Addr(), Ephemeral: true})
 	w.Listed(w.now, []*naming.Instance{entry("a")})
+	w.expect()
+
+	w = newTakeover(t, entry("a"))
+	w.publish(entry("a"))
+	w.expect("a")
+	w.publish()
+	w.expect()
+}
+
+func TestTakeoverAcceptsTheEndOfAMirroredInstance(t *testing.T) {
+	w := newTakeover(t, entry("a"))
+	w.expect("mirrored a")
+	w.OwnerChanged()
+	w.do(naming.Unmirror(w.local.View().Instances[0]))
+	w.expect("mirrored a")
+
+	w.do(naming.Unmirror(w.local.View().Instances[0]))
+	w.Listed(w.now, []*naming.Instance{entry("a")})
+	if ended := w.Step(w.now, w.local.View(), naming.MirrorClient("here")).Ended; len(ended) != 1 {
+		t.Errorf("the remote is to deregister %v, want one instance", ended)
+	}
 	w.expect()
 }

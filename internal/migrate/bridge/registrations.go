@@ -1,0 +1,108 @@
+package bridge
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"nactor/internal/migrate/bridge/nacos"
+	"nactor/internal/migrate/bridge/services"
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+	"nactor/internal/sys/wake"
+)
+
+// registrations holds what applications have recently registered on the remote, without overrides. That
+// tells an operator's edit from a change that an application makes while it moves here.
+type registrations struct {
+	mu     sync.Mutex
+	known  map[registeredAt][]registration
+	readAt time.Time
+}
+
+type registeredAt struct {
+	key  naming.Key
+	part string // see [instancePart]
+}
+
+type registration struct {
+	*naming.Instance
+	seen time.Time
+}
+
+// registrationLag is how long the remote's lists may still show a registration that was replaced.
+const registrationLag = 5 * time.Second
+
+// update applies a reading of the remote. It keeps what a mirrored instance may still stem from.
+func (r *registrations) update(now time.Time, read nacosclient.Registrations) {
+	known := map[registeredAt][]registration{}
+	for key, instances := range read {
+		for _, in := range instances {
+			at := registeredAt{key, instancePart(in)}
+			known[at] = append(known[at], registration{in, now})
+		}
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for at, earlier := range r.known {
+		retention := registrationLag
+		if known[at] == nil {
+			retention = services.DrainGrace
+		}
+		for _, old := range earlier {
+			same := func(other registration) bool { return old.SameAttributes(other.Instance) }
+			if r.readAt.Sub(old.seen) < retention && !slices.ContainsFunc(known[at], same) {
+				known[at] = append(known[at], old)
+			}
+		}
+	}
+	r.known, r.readAt = known, now
+}
+
+// of returns the registrations at the address of an instance.
+func (r *registrations) of(key naming.Key, in *naming.Instance) (found []*naming.Instance) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, known := range r.known[registeredAt{key, instancePart(in)}] {
+		found = append(found, known.Instance)
+	}
+	return found
+}
+
+// readRegistrations keeps the registrations of a takeover current, until that fails.
+func (b *Bridge) readRegistrations(ctx context.Context, t *takeover, server *nacos.Server) {
+	conn, err := server.DialMember(ctx)
+	if err == nil {
+		defer conn.Close()
+	}
+	for err == nil {
+		start := time.Now()
+		if !t.frozen.Load() { // otherwise they would move on without the lists
+			var read nacosclient.Registrations
+			if read, err = conn.Registrations(ctx, b.persistentAddrs()); err != nil {
+				break
+			}
+			t.registrations.update(start, read)
+		}
+		err = wake.Sleep(ctx, max(roundInterval, listBackoffFactor*time.Since(start)))
+	}
+	if ctx.Err() == nil && t.registrations.readAt.IsZero() {
+		t.unreadable.Do(func() {
+			b.cfg.Logger.Warn("cannot read the registrations of the remote server, so a change that an application makes while it moves "+
+				"here will be undone; allow connections to Nacos's port 9849", "err", err)
+		})
+	}
+}
+
+// persistentAddrs returns the addresses of the persistent instances that are taken over.
+func (b *Bridge) persistentAddrs() []naming.Addr {
+	addrs := map[naming.Addr]bool{}
+	for key, in := range b.takenOver() {
+		if !in.Ephemeral && !b.Claimed(key, in) {
+			addrs[naming.Addr{IP: in.IP, Port: in.Port}] = true
+		}
+	}
+	return slices.Collect(maps.Keys(addrs))
+}

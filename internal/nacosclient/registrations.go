@@ -1,0 +1,117 @@
+package nacosclient
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"nactor/internal/naming"
+)
+
+// Every API of Nacos 2.x applies an operator's override to an instance. Only the replication between its
+// nodes carries what the application has registered.
+
+// Registrations are instances as their applications have registered them, by service.
+type Registrations map[naming.Key][]*naming.Instance
+
+// DialMember is [Client.Dial] for the port on which the nodes replicate.
+func (c *Client) DialMember(ctx context.Context) (*Conn, error) {
+	return c.Dial(ctx, DialOptions{ClientVersion: "Nactor", asMember: true})
+}
+
+// Registrations returns all ephemeral instances, and the persistent ones at some addresses. It needs a
+// connection from [Client.DialMember].
+func (c *Conn) Registrations(ctx context.Context, persistent []naming.Addr) (Registrations, error) {
+	return distroNode{send: c.Request}.registrations(ctx, persistent)
+}
+
+func (n distroNode) registrations(ctx context.Context, persistent []naming.Addr) (Registrations, error) {
+	clients, err := n.snapshot()
+	if err != nil {
+		return nil, err
+	}
+	query := func(_ context.Context, addr naming.Addr) (client clientData, err error) {
+		_, err = n.read("QUERY", persistentClientID(addr), &client)
+		return client, err
+	}
+	for client, err := range inOrder(ctx, listConcurrency, slices.Values(persistent), query) {
+		if err != nil {
+			return nil, err
+		}
+		clients = append(clients, client)
+	}
+	all := Registrations{}
+	for _, client := range clients {
+		if err := all.add(client); err != nil {
+			return nil, fmt.Errorf("decode the client %s: %w", client.ClientID, err)
+		}
+	}
+	return all, nil
+}
+
+func (r Registrations) add(client clientData) error {
+	var namespaces, groups, names []string
+	var singles []publishInfo
+	for raw, into := range map[*json.RawMessage]any{
+		&client.Namespaces: &namespaces, &client.GroupNames: &groups, &client.ServiceNames: &names, &client.Instances: &singles,
+	} {
+		if len(*raw) == 0 {
+			continue
+		}
+		if err := json.Unmarshal(*raw, into); err != nil {
+			return err
+		}
+	}
+	entries := slices.Collect(slices.Chunk(singles, 1))
+	for _, raw := range client.Batches.Instances {
+		var batch struct{ InstancePublishInfos []publishInfo }
+		if err := json.Unmarshal(raw, &batch); err != nil {
+			return err
+		}
+		entries = append(entries, batch.InstancePublishInfos)
+	}
+	namespaces = append(namespaces, client.Batches.Namespaces...)
+	groups = append(groups, client.Batches.GroupNames...)
+	names = append(names, client.Batches.ServiceNames...)
+	if n := len(entries); len(namespaces) != n || len(groups) != n || len(names) != n {
+		return fmt.Errorf("it has %d registrations for %d services", n, len(names))
+	}
+	for i, infos := range entries {
+		key := naming.Key{Namespace: namespaces[i], Group: groups[i], Name: names[i]}
+		for _, info := range infos {
+			in := info.instance()
+			if strings.HasSuffix(client.ClientID, heartbeatClient) {
+				in.Precedence = naming.ByHeartbeat
+			}
+			r[key] = append(r[key], in)
+		}
+	}
+	return nil
+}
+
+// publishInfo is a registration as Nacos stores it.
+type publishInfo struct {
+	IP, Cluster string
+	Port        int
+	ExtendDatum map[string]any // the metadata, and the fields that differ from their defaults
+}
+
+func (p publishInfo) instance() *naming.Instance {
+	in := &naming.Instance{IP: p.IP, Port: p.Port, Cluster: p.Cluster, Weight: 1, Enabled: true}
+	metadata := map[string]string{}
+	for key, value := range p.ExtendDatum {
+		switch key {
+		case "customInstanceId":
+		case "publishInstanceWeight":
+			in.Weight, _ = value.(float64)
+		case "publishInstanceEnable":
+			in.Enabled = value != false
+		default:
+			metadata[key], _ = value.(string)
+		}
+	}
+	in.Metadata = naming.MetadataOf(metadata)
+	return in
+}
