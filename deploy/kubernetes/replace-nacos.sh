@@ -61,7 +61,7 @@ request() {
     TOKEN=$token jq -r 'def form: to_entries | map("\(.key)=\(.value | if type == "string" then . else tojson end | @uri)") | join("&");
         "next", "silent", "globoff", "noproxy *", "max-time \(.timeout // 60)", "request \(.method // "GET")", "header \"accessToken: \(env.TOKEN)\"",
         "url \"http://\(.host // "localhost"):8848/nacos\(.path)?\(.query // {} | form)\"",
-        (.form // empty | "data \(form | tojson)"),
+        (.parallel // empty | "parallel"), (.form // empty | "data \(form | tojson)"),
         (.body // empty | "header \"Content-Type: application/json\"", "data \(tojson | tojson)"),
         "write-out \"\\n@nactor-status@%{http_code} %header{content-md5}@nactor-end@\\n\""' | sed 1d |
         kube exec -i "$via" -c nactor -- sh -c 'c=$(cat); [ -z "$c" ] || printf "%s\n" "$c" | curl -K - || [ $? != 127 ]' |
@@ -180,9 +180,10 @@ await_copied() {
     : >"$tmp"
     await "$1" "the bridge to copy everything${3:-}" has_copied "$2"
 }
+verify() { jq -n --argjson syncFirst "${sync_first:-false}" '{method: "POST", path: "/v1/core/ops/bridge/verify", body: {selectedOnly: true, $syncFirst}, timeout: 900}' | fetch; }
 has_copied() {
     local left
-    left=$(echo '{"method": "POST", "path": "/v1/core/ops/bridge/verify", "body": {"selectedOnly": true}, "timeout": 600}' | fetch |
+    left=$(verify |
         jq -c --arg side "$1" --slurpfile before "$tmp" '[.data.differences[] | select(.synced and (.kind == "persistent instance" or .state == "remote-only")) |
             select((.changed // $side) == $side and ($before == [] or (.name | IN($before[0][].name))))]') || return
     echo "$left" >"$tmp"
@@ -192,8 +193,7 @@ has_copied() {
 
 # No push shows offline instances, so the bridge polls for them.
 has_synced() {
-    echo '{"method": "POST", "path": "/v1/core/ops/bridge/verify", "body": {"selectedOnly": true, "syncFirst": true}, "timeout": 900}' | fetch >/dev/null &&
-        bridge_is 'all(.differences[]?; .state != "unreadable" or .kind != "ephemeral instance")' .differences
+    sync_first=true verify >/dev/null && bridge_is 'all(.differences[]?; .state != "unreadable" or .kind != "ephemeral instance")' .differences
 }
 
 # import_data KINDS FLAGS... leaves its report in $tmp. Exit code 6 also stands for what Nacos does not reveal.
@@ -293,9 +293,8 @@ secret() { # NAME; reads an object of its values
     jq --arg name "$1" '{apiVersion: "v1", kind: "Secret", metadata: {$name}, stringData: .}' | kube apply --server-side -f - >/dev/null
 }
 
-# check_nacos refuses what the switch could not handle, or would lose.
+# check_nacos refuses what the switch could not handle, or would lose. It sets version.
 check_nacos() {
-    local version
     is_ready "$nacos" || die "not all pods of $nacos are ready. Nothing was changed"
     version=$(kube exec "$nacos-0" -c "$(container)" -- sh -c 'curl -s -m 20 --noproxy "*" "$1" || wget -qO- -T 20 "$1" || true' - \
         http://127.0.0.1:8848/nacos/v1/console/server/state 2>/dev/null | jq -Rrs 'fromjson? | .version? // ""')
@@ -419,22 +418,97 @@ copy_data() {
     if shares_database; then start_bridge --take-over --services '*'; else start_bridge --take-over; fi
 }
 
+# These functions act on the Nacos pods at $hosts.
+on_each_nacos() { jq -c --arg hosts "$hosts" '{host: ($hosts | split("\n")[])} + .'; }
+# from_each_nacos PATH prints an object {host, body} for each.
+from_each_nacos() {
+    jq -n --arg path "$1" '{$path, timeout: 20}' | on_each_nacos | fetch |
+        jq -sc --arg hosts "$hosts" 'to_entries[] | {host: ($hosts | split("\n"))[.key], body: .value}'
+}
+
+# set_switch NAME JSON TEXT sets it until a restart. Earlier versions forget such a switch when they get the next,
+# unless that comes in a batch, and later ones ignore a batch.
+set_switch() {
+    local put='select(.body[$name] != $value) | {host, method: "PUT", path: "/v1/ns/operator/switches", query: {debug: true}} as $put | $put * {query: '
+    from_each_nacos /v1/ns/operator/switches | jq -c --arg name "$1" --argjson value "$2" "$put"'{entry: "batch", value: (.body | .[$name] = $value)}}' | request >/dev/null
+    from_each_nacos /v1/ns/operator/switches | jq -c --arg name "$1" --argjson value "$2" --arg text "$3" "$put"'{entry: $name, value: $text}}' | fetch >/dev/null
+}
+
 # Open connections go on sending registrations and heartbeats to Nacos. A 503 moves a connection to Nactor, but an SDK
 # may have more of them than attempts. So a registration gets "100 Continue", waits until Nacos ends, and is retried.
 hold_registrations() {
-    ready_pods "$nacos" | to_ips | jq -Rc '{host: ., method: "PUT", path: "/v1/ns/operator/switches",
-        query: {entry: "limitedUrlMap", debug: true,
-            value: ([("v1", "v2") as $v | ("?:100", "/beat:503") | "/nacos/\($v)/ns/instance\(.)"] | join(","))}}' | fetch >/dev/null
+    local limits
+    limits=$(jq -nc '[("v1", "v2") | {"/nacos/\(.)/ns/instance?": 100, "/nacos/\(.)/ns/instance/beat": 503}] | add')
+    set_switch limitedUrlMap "$limits" "$(jq -r 'to_entries | map("\(.key):\(.value)") | join(",")' <<<"$limits")"
 }
 
-# A 2.x client fails requests while it replaces a broken connection, but not if it is sent away.
-# Naming clients must stay, because Nacos would push lists without their instances.
-move_config_clients() {
-    local host
-    for host in $(ready_pods "$nacos" | to_ips); do
-        jq -n --arg host "$host" '{$host, path: "/v2/core/loader/current"}' | request | jq -c --arg host "$host" '.body[]?.metaInfo? |
-            select(.labels.module == "config") | {$host, path: "/v2/core/loader/reloadClient", query: {connectionId}}' | request >/dev/null
+# clients MODULE prints the requests that send them away. A 2.x client fails requests while it replaces a broken
+# connection, but not if it is sent away.
+clients() {
+    from_each_nacos /v2/core/loader/current | jq -c --arg of "$1" '.host as $host | .body[]?.metaInfo? |
+        select(.labels.module == $of and (.version // "" | startswith("Nactor") | not)) |
+        {$host, path: "/v2/core/loader/reloadClient", query: {connectionId}, parallel: true}'
+}
+send_away() {
+    local left attempts=5
+    while left=$(clients "$1") || return; [ -n "$left" ]; do
+        if [ $((attempts--)) = 0 ]; then
+            echo "   note: $(wc -l <<<"$left") $1 clients stay with Nacos until it ends" >&3
+            break
+        fi
+        request <<<"$left" >/dev/null 2>&1 || true # the responses are interleaved
+        sleep 1
     done
+}
+
+# in_nacos_pods SCRIPT runs that in all at once.
+in_nacos_pods() {
+    local pod container
+    container=$(container)
+    for pod in $(ready_pods "$nacos" | jq -r .metadata.name); do kube exec "$pod" -c "$container" -- sh -c "$1" 2>/dev/null & done | cat
+}
+
+# A frozen list keeps an instance that deregisters, and only Nacos's log shows that. The client's address identifies it.
+NAMING_LOG=/home/nacos/logs/naming-server.log
+mark_log() { in_nacos_pods "wc -c <$NAMING_LOG >$NAMING_LOG.mark"; }
+copy_deregistrations() {
+    local removed
+    removed=$(in_nacos_pods "tail -c +\$(cat $NAMING_LOG.mark) $NAMING_LOG | grep 'Client remove for service'" | jq -Rc 'capture("namespace=.(?<namespace>.*)., group=.(?<group>.*)., " +
+        "name=.(?<name>.*)., ephemeral=true, .*}, [0-9]+_(?<ip>.*)_[0-9]+$")' | sort -u)
+    jq -c "$JQ"'catalog("")' <<<"$removed" | request | jq -c --slurpfile all <(echo "$removed") -n "$JQ"'[inputs] as $got | $all | to_entries[] | .value as $r |
+        [$got[.key].body.list?[]? | select(.ephemeral and .ip == $r.ip) | address] | unique | select(length == 1) |
+        {method: "DELETE", path: "/v1/ns/instance", query: (($r | key) + .[0])}' | request >/dev/null
+}
+
+# refresh_lists EPHEMERAL updates the frozen lists of all other services. Only a deletion does that, which Nacos
+# refuses unless the list is empty.
+refresh_lists() {
+    local except deletions
+    except=$(dump services | jq -sc --slurpfile ephemeral <(echo "$1") "$JQ"'$ephemeral - map(select(.instances) | key) | INDEX(del(.groupName) | tojson)') &&
+        deletions=$(from_each_nacos /v1/ns/service/names | jq -c --slurpfile except <(echo "$except") '.host as $host | .body | .services // ."META-INF/services" |
+            to_entries[] | {namespaceId: .key, serviceName: .value[]} | select($except[0][tojson] | not) | {$host, method: "DELETE", path: "/v1/ns/service", query: .}') &&
+        request <<<"$deletions" | jq -se 'all(.status | IN(0, 403, 503) | not)' >/dev/null
+}
+
+# empty_nacos EPHEMERAL moves the clients that are still connected, and copies their last changes.
+empty_nacos() {
+    local hosts give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
+    hosts=$(ready_pods "$nacos" | to_ips)
+    await 60 "Nacos to send its clients away$give_up" send_away config 3>&2
+    await 60 "Nacos to hold registrations$give_up" hold_registrations
+    sleep 1 # its lists lag
+    sync_first=true await_copied 60 remote "$give_up"
+    say "moving the last clients"
+    mark_log
+    sleep 0.5 # for the pushes of what precedes the mark
+    # Without pushes, its lists keep the instances of the clients that leave.
+    await 60 "Nacos to stop its pushes$give_up" set_switch pushEnabled false false
+    await 60 "Nacos to send its clients away$give_up" send_away naming 3>&2
+    copy_deregistrations
+    if [[ ! $(saved .version) =~ ^2\.[0-2]\. ]]; then # SDKs write persistent instances over gRPC
+        await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
+        sync_first=true await_copied 60 remote "$give_up"
+    fi
 }
 
 # An instance that has not come back in time has stopped, if another one of its service has come back.
@@ -443,6 +517,7 @@ await_applications() {
     say "waiting for the applications"
     end=$((SECONDS + 35 + $(services | jq -s '[0, (.[].listed[].metadata."preserved.heart.beat.interval" | tonumber? / 1000)] | [max, 90] | min | floor')))
     until bridge_is '.there == 0' 2>/dev/null || [ $SECONDS -ge $end ]; do sleep 1; done
+    check_health "$(saved .healthCheckEnabled)"
     await 90 "these services to register; if they have stopped, run kubectl -n $namespace exec $via -- target/nactor bridge stop" bridge_is '.onlyThere == null' .onlyThere
     nactor bridge status --json | jq -r '(.data // .).remain[]? | "   note: dropping the instances of \(.) that have not registered"' >&2
     # A persistent instance must stay offline if it registers again.
@@ -451,7 +526,7 @@ await_applications() {
 }
 
 switch() {
-    local began pods returning give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
+    local began pods returning ephemeral
     if [[ $phase =~ ^(installed|nacos|returned)$ ]]; then
         say "checking; nothing changes until that is done"
         check
@@ -469,7 +544,7 @@ switch() {
         await 900 "the bridge to sync" has_synced
         await_copied 900 remote
         compare_lists "$(nacos_ips | sed -n 1p)" '.ip, .port' # Nacos's own nodes and pushes can disagree on the rest
-        state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch | jq -c --argjson state "$state" '$state + {healthCheckEnabled}')
+        state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch | jq -c --argjson state "$state" --arg version "$version" '$state + {healthCheckEnabled, $version}')
         set_phase switching
     else
         log_in localhost
@@ -485,23 +560,16 @@ switch() {
     if [ "$phase" = switching ]; then
         if shares_database; then keep_reloading; fi
         check_health false
+        ephemeral=$(services | jq -c "$JQ"'select(any(.listed[]; .ephemeral)) | key')
     fi
     point nactor "$name"
-    if [ "$phase" = switching ] && [ "$(replicas "$nacos")" != 0 ]; then
-        move_config_clients
-        await 60 "Nacos to hold registrations$give_up" hold_registrations
-        sleep 1 # its lists lag
-        await_copied 60 remote "$give_up"
-    fi
+    if [ "$phase" = switching ] && [ "$(replicas "$nacos")" != 0 ]; then empty_nacos "$ephemeral"; fi
     # A slow stop would push lists without the clients of the nodes that have stopped.
     kube scale statefulset "$nacos" --replicas=0 >/dev/null
     # shellcheck disable=SC2086
     [ -z "$pods" ] || kube delete pods $pods --grace-period=1 --ignore-not-found --wait=false >/dev/null
     await 120 "the pods of $nacos to end" is_gone
-    if [ "$phase" = switching ]; then
-        await_applications
-        check_health "$(saved .healthCheckEnabled)"
-    fi
+    if [ "$phase" = switching ]; then await_applications; fi
     stop_bridge
     set_phase nactor
     say "Nactor serves. Do not upgrade, apply or uninstall Nacos's release or manifest. Next: $0 -n $namespace remove $nacos (or back)"
@@ -642,7 +710,7 @@ move_clients() {
 abandon() {
     kube scale statefulset "$name" --replicas=0 >/dev/null # its clients and its bridge must leave
     restore_headless
-    # Only a restart ends hold_registrations.
+    # Only a restart ends what set_switch has set.
     [ "$phase" != switching ] || is_gone || nacos_pods | jq '.[]' | kube delete -f - --ignore-not-found >/dev/null
     write_hosts '' 2>/dev/null || true # a pod that starts later has no such lines
     kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
@@ -663,10 +731,7 @@ back() {
     log_in localhost
     if [ "$phase" = switching ] || [ "$phase" = nactor ]; then
         if [ "$(replicas "$nacos")" != 0 ] || ! is_gone; then die "Nacos has pods: stop them first, with the command switch"; fi
-        if [ "$phase" = switching ]; then
-            await_applications
-            check_health "$(saved .healthCheckEnabled)"
-        fi
+        if [ "$phase" = switching ]; then await_applications; fi
         stop_bridge
         clear_volumes
         set_phase filling
