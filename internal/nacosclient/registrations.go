@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -21,27 +22,45 @@ func (c *Client) DialMember(ctx context.Context) (*Conn, error) {
 	return c.Dial(ctx, DialOptions{ClientVersion: "Nactor", asMember: true})
 }
 
-// Registrations returns all ephemeral instances, and the persistent ones at some addresses. It needs a
-// connection from [Client.DialMember].
-func (c *Conn) Registrations(ctx context.Context, persistent []naming.Addr) (Registrations, error) {
-	return distroNode{send: c.Request}.registrations(ctx, persistent)
+// EphemeralRegistrations returns all ephemeral instances. It needs a connection from [Client.DialMember].
+func (c *Conn) EphemeralRegistrations() (Registrations, error) {
+	return distroNode{send: c.Request}.ephemeralRegistrations()
 }
 
-func (n distroNode) registrations(ctx context.Context, persistent []naming.Addr) (Registrations, error) {
+// PersistentRegistrations returns the persistent instances at the addresses of some, at one request for each.
+// It needs a connection from [Client.DialMember].
+func (c *Conn) PersistentRegistrations(ctx context.Context, at []*naming.Instance) (Registrations, error) {
+	return distroNode{send: c.Request}.persistentRegistrations(ctx, at)
+}
+
+func (n distroNode) ephemeralRegistrations() (Registrations, error) {
 	clients, err := n.snapshot()
 	if err != nil {
 		return nil, err
 	}
-	query := func(_ context.Context, addr naming.Addr) (client clientData, err error) {
-		_, err = n.read("QUERY", persistentClientID(addr), &client)
+	return registrationsOf(clients)
+}
+
+func (n distroNode) persistentRegistrations(ctx context.Context, at []*naming.Instance) (Registrations, error) {
+	ids := map[string]bool{}
+	for _, in := range at {
+		ids[persistentClientID(in.Addr())] = true
+	}
+	query := func(_ context.Context, id string) (client clientData, err error) {
+		_, err = n.read("QUERY", id, &client)
 		return client, err
 	}
-	for client, err := range inOrder(ctx, listConcurrency, slices.Values(persistent), query) {
+	var clients []clientData
+	for client, err := range inOrder(ctx, listConcurrency, maps.Keys(ids), query) {
 		if err != nil {
 			return nil, err
 		}
 		clients = append(clients, client)
 	}
+	return registrationsOf(clients)
+}
+
+func registrationsOf(clients []clientData) (Registrations, error) {
 	all := Registrations{}
 	for _, client := range clients {
 		if err := all.add(client); err != nil {

@@ -2,7 +2,9 @@ package nacosclient
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 
@@ -24,10 +26,12 @@ func TestRegistrations(t *testing.T) {
 		clients: map[string]clientData{"127.0.0.1:4#false": decode(`{"namespaces": ["public"], "groupNames": ["g"], "serviceNames": ["persistent"],
 			"instancePublishInfos": [{"ip": "127.0.0.1", "port": 4, "extendDatum": {}}]}`)},
 	}
-	all, err := distroNode{send: node.send}.registrations(t.Context(), []naming.Addr{{IP: "127.0.0.1", Port: 4}, {IP: "127.0.0.1", Port: 5}})
-	if err != nil {
+	all, ephemeralErr := distroNode{send: node.send}.ephemeralRegistrations()
+	persistent, err := distroNode{send: node.send}.persistentRegistrations(t.Context(), []*naming.Instance{{IP: "127.0.0.1", Port: 4}, {IP: "127.0.0.1", Port: 5}})
+	if err := errors.Join(ephemeralErr, err); err != nil {
 		t.Fatal(err)
 	}
+	maps.Copy(all, persistent)
 	var got []string
 	for key, instances := range all {
 		for _, in := range instances {

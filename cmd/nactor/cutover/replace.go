@@ -4,9 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -18,7 +16,6 @@ import (
 	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
-	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
 	"nactor/persistence/file"
@@ -180,28 +177,9 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 }
 
 func (r *replacement) readRegistered(ctx context.Context, services []service) copies.Registered {
-	persistent := map[naming.Addr]bool{}
-	for _, s := range services {
-		for _, in := range s.Instances {
-			if !in.Ephemeral {
-				persistent[naming.Addr{IP: in.IP, Port: in.Port}] = true
-			}
-		}
-	}
-	var read nacosclient.Registrations
-	conn, err := r.java.DialMember(ctx)
-	if err == nil {
-		defer conn.Close()
-		read, err = conn.Registrations(ctx, slices.Collect(maps.Keys(persistent)))
-	}
+	registered, err := readRegistered(ctx, r.java, services)
 	if err != nil {
 		fmt.Fprintf(r.Out, "(a change that an application makes in the pause will count as an operator's: %v) ", err)
-	}
-	registered := copies.Registered{}
-	for key, instances := range read {
-		for _, in := range instances {
-			registered.Add(key, in)
-		}
 	}
 	return registered
 }

@@ -1,6 +1,7 @@
 package cutover
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -191,4 +192,28 @@ func readChanges(ctx context.Context, java *nacosclient.SyncAPI, listed, copied 
 		}
 	}
 	return changed, nil
+}
+
+// readRegistered returns what applications have registered in some services.
+func readRegistered(ctx context.Context, java *nacosclient.Client, services []service) (copies.Registered, error) {
+	conn, err := java.DialMember(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	var at []*naming.Instance
+	for _, s := range services {
+		at = append(at, s.Instances...)
+	}
+	ephemeral, ephemeralErr := conn.EphemeralRegistrations()
+	persistent, err := conn.PersistentRegistrations(ctx, slices.DeleteFunc(at, func(in *naming.Instance) bool { return in.Ephemeral }))
+	registered := copies.Registered{}
+	for _, read := range []nacosclient.Registrations{ephemeral, persistent} {
+		for key, instances := range read {
+			for _, in := range instances {
+				registered.Add(key, in)
+			}
+		}
+	}
+	return registered, cmp.Or(ephemeralErr, err)
 }

@@ -2,9 +2,9 @@ package bridge
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"nactor/internal/migrate/bridge/nacos"
@@ -71,24 +71,13 @@ func (r *registrations) of(key naming.Key, in *naming.Instance) (found []*naming
 	return found
 }
 
-// readRegistrations keeps the registrations of a takeover current, until that fails.
-func (b *Bridge) readRegistrations(ctx context.Context, t *takeover, server *nacos.Server) {
-	conn, err := server.DialMember(ctx)
-	if err == nil {
-		defer conn.Close()
-	}
-	for err == nil {
-		start := time.Now()
-		if !t.frozen.Load() { // otherwise they would move on without the lists
-			var read nacosclient.Registrations
-			if read, err = conn.Registrations(ctx, b.persistentAddrs()); err != nil {
-				break
-			}
-			t.registrations.update(start, read)
-		}
-		err = wake.Sleep(ctx, max(roundInterval, listBackoffFactor*time.Since(start)))
-	}
-	if ctx.Err() == nil && t.registrations.readAt.IsZero() {
+// readBackoffFactor is lower than [listBackoffFactor], because a change that is read late counts as an edit.
+const readBackoffFactor = 4
+
+// readEphemeral keeps the ephemeral registrations of a takeover current, until that fails.
+func (b *Bridge) readEphemeral(ctx context.Context, t *takeover, server *nacos.Server) {
+	err := t.ephemeral.follow(ctx, &t.frozen, server, (*nacosclient.Conn).EphemeralRegistrations)
+	if ctx.Err() == nil && t.ephemeral.readAt.IsZero() {
 		t.unreadable.Do(func() {
 			b.cfg.Logger.Warn("cannot read the registrations of the remote server, so a change that an application makes while it moves "+
 				"here will be undone; allow connections to Nacos's port 9849", "err", err)
@@ -96,13 +85,38 @@ func (b *Bridge) readRegistrations(ctx context.Context, t *takeover, server *nac
 	}
 }
 
-// persistentAddrs returns the addresses of the persistent instances that are taken over.
-func (b *Bridge) persistentAddrs() []naming.Addr {
-	addrs := map[naming.Addr]bool{}
-	for key, in := range b.takenOver() {
-		if !in.Ephemeral && !b.Claimed(key, in) {
-			addrs[naming.Addr{IP: in.IP, Port: in.Port}] = true
+// readPersistent does the same for the persistent ones, which takes longer.
+func (b *Bridge) readPersistent(ctx context.Context, t *takeover, server *nacos.Server) {
+	_ = t.persistent.follow(ctx, &t.frozen, server, func(conn *nacosclient.Conn) (nacosclient.Registrations, error) { // the other one warns
+		var at []*naming.Instance
+		for key, in := range b.takenOver() {
+			if !in.Ephemeral && !b.Claimed(key, in) {
+				at = append(at, in)
+			}
 		}
+		return conn.PersistentRegistrations(ctx, at)
+	})
+}
+
+// follow updates the registrations until that fails. It pauses while the lists are frozen, which they must match.
+func (r *registrations) follow(
+	ctx context.Context, frozen *atomic.Bool, server *nacos.Server, read func(*nacosclient.Conn) (nacosclient.Registrations, error),
+) error {
+	conn, err := server.DialMember(ctx)
+	if err != nil {
+		return err
 	}
-	return slices.Collect(maps.Keys(addrs))
+	defer conn.Close()
+	for err == nil {
+		start := time.Now()
+		if !frozen.Load() {
+			current, err := read(conn)
+			if err != nil {
+				return err
+			}
+			r.update(start, current)
+		}
+		err = wake.Sleep(ctx, max(roundInterval, readBackoffFactor*time.Since(start)))
+	}
+	return err
 }

@@ -22,9 +22,10 @@ import (
 type takeover struct {
 	// frozen is set once the remote has stopped its pushes, in order to send its clients away. Its lists
 	// then stand still.
-	frozen        atomic.Bool
-	registrations registrations
-	unreadable    sync.Once // warns that they are
+	frozen atomic.Bool
+
+	ephemeral, persistent registrations
+	unreadable            sync.Once // warns that they cannot be read
 }
 
 // takeoverID returns the ID of the bridge if it takes over, and otherwise "".
@@ -54,10 +55,14 @@ func (b *Bridge) Claimed(key naming.Key, in *naming.Instance) bool {
 // Registered returns what applications have recently registered on the remote at the address of an
 // instance, as far as that is known. The latest come first.
 func (b *Bridge) Registered(key naming.Key, in *naming.Instance) []*naming.Instance {
-	if t := b.takeover.Load(); t != nil {
-		return t.registrations.of(key, in)
+	switch t := b.takeover.Load(); {
+	case t == nil:
+		return nil
+	case in.Ephemeral:
+		return t.ephemeral.of(key, in)
+	default:
+		return t.persistent.of(key, in)
 	}
-	return nil
 }
 
 // runTakeovers runs the tasks of each takeover, until ctx is done.
@@ -78,7 +83,8 @@ func (b *Bridge) runTakeover(ctx context.Context, id string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	wg.Go(func() { b.withRemote(ctx, t, b.watchPushes) })
-	wg.Go(func() { b.withRemote(ctx, t, b.readRegistrations) })
+	wg.Go(func() { b.withRemote(ctx, t, b.readEphemeral) })
+	wg.Go(func() { b.withRemote(ctx, t, b.readPersistent) })
 	wg.Go(func() { b.removeStopped(ctx, t) })
 	for b.takeoverID() == id && wake.Sleep(ctx, pollInterval) == nil {
 	}
@@ -112,11 +118,11 @@ func (b *Bridge) watchPushes(ctx context.Context, t *takeover, server *nacos.Ser
 	}
 }
 
-// offlineByItself reports whether an instance of the remote is known to be offline by its own registration.
+// offlineByItself reports whether an ephemeral instance of the remote is known to be offline by its own registration.
 // t may be nil.
 func (t *takeover) offlineByItself(key naming.Key, in *naming.Instance) bool {
 	offline := func(own *naming.Instance) bool { return !own.Enabled }
-	return t != nil && offline(in) && slices.ContainsFunc(t.registrations.of(key, in), offline)
+	return t != nil && offline(in) && slices.ContainsFunc(t.ephemeral.of(key, in), offline)
 }
 
 // deregisterEnded tells the remote's consumers of 1.x instances that have deregistered here. Otherwise they
