@@ -236,7 +236,14 @@ func TestBridgeMergesPersistentInstances(t *testing.T) {
 // Applications register here only once the remote is off, and keep what operators have set there.
 func TestBridgeTakesOver(t *testing.T) {
 	t.Parallel()
-	s, _ := newBridgeTest(t, "2.5.1")
+	nodes := proctest.StartCluster(t, 2) // an override waits for the other node
+	s := &bridgeTest{t, newClient(t, nodes[0].Addr), nacostest.Start(t, "2.5.1")}
+	proctest.Eventually(t, proctest.Timeout, "2.0 mode", func() error {
+		if status := s.local.must("GET", "/nacos/v1/ns/upgrade/ops/metrics", url.Values{"json": {"true"}}); !strings.Contains(status, `"upgraded":true`) {
+			return errors.New(status)
+		}
+		return nil
+	})
 	s.registerRemote(1)
 	s.registerRemote(2)
 	s.registerRemote(3)

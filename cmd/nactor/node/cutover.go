@@ -58,7 +58,7 @@ func (n *Node) adoptCopies() error {
 func (n *Node) copiesConfig() copies.Config {
 	awaitPeers := func(context.Context) {}
 	if n.clustered {
-		awaitPeers = n.adoptions.Await
+		awaitPeers = func(ctx context.Context) { n.adoptions.Await(ctx) } // the takeover is wired before the barrier
 	}
 	return copies.Config{Logger: n.logs.Naming, Record: n.events.Record, Registry: n.services.Router, Reader: n.views, AwaitPeers: awaitPeers}
 }
