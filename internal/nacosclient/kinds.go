@@ -102,7 +102,7 @@ func (k *kindResolver) survey(ctx context.Context, notBefore time.Time) (*client
 	}
 	next := &clientSurvey{began: time.Now(), ids: map[string]bool{}}
 	ids, err := k.api.clients().ids(ctx, persistentClient)
-	if err != nil && !transient(ctx, err) { // it may be a Nacos before 2.2
+	if err != nil && !transient(ctx, err) && !k.frozen(ctx) { // it may be a Nacos before 2.2
 		_, rebuildErr := k.api.clients().Get(ctx, "/v1/ns/upgrade/ops/metrics", nil)
 		next.rebuilt = rebuildErr == nil
 		if next.rebuilt || NoSuchAPI(err) || transient(ctx, rebuildErr) {
@@ -121,6 +121,16 @@ func (k *kindResolver) survey(ctx context.Context, notBefore time.Time) (*client
 	next.ended = time.Now()
 	latest = next
 	return latest, nil
+}
+
+// frozen reports whether Nacos has stopped its pushes for a takeover. Rebuilt lists would then lack the
+// clients that are on their way.
+func (k *kindResolver) frozen(ctx context.Context) bool {
+	if k.readsOnce {
+		return false
+	}
+	switches, err := k.api.clients().Client.switches(ctx)
+	return err == nil && !switches.PushEnabled
 }
 
 // transient reports whether a request has failed for now. Any other failure, such as a missing

@@ -145,3 +145,21 @@ func TestRepeatedReadFailsWithTheClientsAPI(t *testing.T) {
 		t.Errorf("got %+v", s)
 	}
 }
+
+func TestFrozenListsAreNotRebuilt(t *testing.T) {
+	nacos := &confusedNacos{version: "2.0.3"}
+	nacos.confused.Store(true)
+	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/operator/switches") {
+			fmt.Fprint(w, `{"pushEnabled": false}`)
+			return
+		}
+		nacos.serveHTTP(w, r)
+	})
+	if _, err := c.SyncAPI(nacos.version).Service(t.Context(), naming.Key{Namespace: "public", Group: "g", Name: "db"}); err != nil {
+		t.Fatal(err)
+	}
+	if !nacos.confused.Load() {
+		t.Error("Nacos has rebuilt its lists")
+	}
+}
