@@ -125,8 +125,8 @@ func (t *takeover) offlineByItself(key naming.Key, in *naming.Instance) bool {
 	return t != nil && offline(in) && slices.ContainsFunc(t.ephemeral.of(key, in), offline)
 }
 
-// deregisterEnded tells the remote's consumers of 1.x instances that have deregistered here. Otherwise they
-// would learn that only from the missing heartbeats.
+// deregisterEnded passes on the deregistrations of 1.x instances whose heartbeats still went to the remote.
+// Its consumers would otherwise wait for their timeout. Once it holds writes, they are about to move.
 func (s *session) deregisterEnded(ctx context.Context, key naming.Key, ended []*naming.Instance) {
 	for _, in := range ended {
 		in := *in

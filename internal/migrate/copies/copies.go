@@ -46,9 +46,7 @@ func ReadOrigin(store document.Store) (o Origin, err error) {
 func Of(key naming.Key, listed []*naming.Instance, own Registered, at time.Time) (records []naming.Record, registrations []naming.Registration) {
 	version := naming.Version{Time: uint64(at.UnixNano())}
 	for addr, twins := range byAddr(listed) {
-		// A rollback registers a drained persistent instance as offline.
-		byItself := twins[0].Ephemeral && isOwn(naming.EnabledField, twins[0], own.at(target{key, addr}))
-		if offline(twins) && !byItself {
+		if offline(twins) && !offlineByItself(twins[0], own.at(target{key, addr})) {
 			override := &naming.Override{Weight: twins[0].Weight, InheritsWeight: true}
 			records = append(records, naming.Record{Kind: naming.RecordOverride, Key: key, Addr: addr, Override: override})
 			for i := range twins {

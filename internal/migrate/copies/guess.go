@@ -93,3 +93,8 @@ func guessesAbout(f naming.Field, copied, registered, own []*naming.Instance) (g
 func isOwn(f naming.Field, copied *naming.Instance, own []*naming.Instance) bool {
 	return slices.ContainsFunc(own, func(in *naming.Instance) bool { return f.Of(in) == f.Of(copied) })
 }
+
+// offlineByItself is false for a persistent instance, because a rollback registers a drained one as offline.
+func offlineByItself(offline *naming.Instance, own []*naming.Instance) bool {
+	return offline.Ephemeral && isOwn(naming.EnabledField, offline, own)
+}

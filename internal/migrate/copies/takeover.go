@@ -77,7 +77,7 @@ func (o *Takeover) keepEdits(ctx context.Context, t target, registered []*naming
 		return nil
 	}
 	own := o.bridge.Registered(t.Key, copied[0])
-	drained := offline(copied) && !offline(registered) && !isOwn(naming.EnabledField, copied[0], own)
+	drained := offline(copied) && !offline(registered) && !offlineByItself(copied[0], own)
 	if drained && !v.Overrides[t.Addr].SetsEnabled() {
 		drain := naming.Patch{Addr: t.Addr, Enabled: new(false)} // no guess, because no registration may end it
 		if err := o.cfg.infer(ctx, t, copied[0], drain, []string{string(naming.EnabledField)}); err != nil {

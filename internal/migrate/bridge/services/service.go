@@ -52,8 +52,8 @@ type Service struct {
 	// mirrored too, so that an operator can bring them online locally.
 	Offline []*naming.Instance
 
-	// TakeOver selects the rules of takeover.go, which need NewVersion.
-	TakeOver   bool
+	TakeOver   bool // selects the rules of takeover.go
+	Batches    bool // mirrors all entries at an address, which needs NewVersion
 	NewVersion func() naming.Version
 	drained    map[host]drainedInstance
 
@@ -85,10 +85,12 @@ type remoteInstance struct {
 	copied    bool             // registered by the bridge, possibly by nobody else
 	marked    bool             // persistent, with this bridge's mark
 
+	batch []*naming.Instance // all entries at its address, with [Service.Batches]
+
 	// Only in a takeover:
-	batch    []*naming.Instance // all entries at its address
-	mirrored bool               // the last view had its mirrored instance
-	moved    bool               // its application has come here or has ended, so the remote's entry is outdated
+	mirrored bool // the last view had its mirrored instance
+	moved    bool // its application has come here, so the remote's entry is outdated
+	ended    bool // likewise: its mirrored instance has deregistered here, or stopped
 }
 
 // Connected records that the remote has been connected since the given time.
@@ -113,7 +115,7 @@ func (s *Service) Disconnected() {
 func (s *Service) OwnerChanged() {
 	s.standby = nil
 	for _, r := range s.remote {
-		r.mirrored, r.moved = false, false
+		r.mirrored, r.ended = false, false
 	}
 }
 
@@ -131,7 +133,7 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		prev, r := before[h], &remoteInstance{Instance: in, marked: marked, copied: marked}
 		if prev != nil {
 			r.copied = marked || prev.copied && !prev.marked
-			r.mirrored, r.moved = prev.mirrored, prev.moved
+			r.mirrored, r.moved, r.ended = prev.mirrored, prev.moved, prev.ended
 			if prev.Healthy && !in.Healthy && !prev.copied && now < s.graceEnd {
 				r = &remoteInstance{Instance: prev.Instance, retained: true, expires: min(now.Add(HeartbeatGrace), s.graceEnd), unhealthy: in}
 				if prev.unhealthy != nil {
@@ -141,7 +143,7 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		}
 		s.remote[h] = r
 	}
-	if s.TakeOver {
+	if s.Batches {
 		for h, batch := range batches(list) {
 			s.remote[h].batch = batch
 		}
@@ -201,7 +203,7 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 	}
 	for h, r := range s.remote {
 		r.copied = r.copied || s.copies[h] != nil
-		if s.TakeOver && r.noteMove(view, s.copies[h] != nil) {
+		if s.TakeOver && r.noteMove(view, s.copies[h]) {
 			p.Ended = append(p.Ended, r.Instance)
 		}
 		switch {
@@ -226,9 +228,9 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 			p.Local = append(p.Local, register(want, mirror))
 		}
 	}
-	listed := func(h host) bool { return s.remote[h] != nil && !s.remote[h].moved }
+	listed := func(h host) bool { return s.remote[h] != nil && !s.remote[h].outdated() }
 	for h, r := range s.remote {
-		if r.moved {
+		if r.outdated() {
 			continue
 		}
 		if s.copies[h] != nil {

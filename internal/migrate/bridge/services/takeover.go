@@ -51,15 +51,18 @@ func (s *Service) offlineInstances(now naming.Instant, next *naming.Instant) (ou
 	return out
 }
 
-// noteMove sets r.moved. It reports whether the mirrored instance has just ended locally: it was
-// deregistered here, or its port has closed.
-func (r *remoteInstance) noteMove(view *naming.View, registered bool) (ended bool) {
+// noteMove sets r.moved and r.ended, and reports whether it has just ended. registered is the application's
+// local registration, or nil.
+func (r *remoteInstance) noteMove(view *naming.View, registered *naming.Instance) (ended bool) {
 	in := view.FindClient(r.IP, r.Port, true)
-	ended = r.mirrored && !r.moved && in == nil && view.FindClient(r.IP, r.Port, false) == nil
-	r.mirrored = in != nil && in.Client.IsMirror()
-	r.moved = r.moved || registered || ended
+	ended = r.mirrored && !r.outdated() && in == nil && view.FindClient(r.IP, r.Port, false) == nil
+	// A connection's instance that was here before may be on its way to the remote.
+	arrived := registered != nil && (r.mirrored || registered.Client == nil)
+	r.mirrored, r.moved, r.ended = in != nil && in.Client.IsMirror(), r.moved || arrived, r.ended || ended
 	return ended
 }
+
+func (r *remoteInstance) outdated() bool { return r.moved || r.ended }
 
 // withoutBatches returns a view without the publications of [Service.mirrorBatches].
 func withoutBatches(view *naming.View) *naming.View {
@@ -77,7 +80,7 @@ func isMirroredBatch(in *naming.Instance) bool { return in.Published() && in.Cli
 // a publication can hold those. It hides the ordinary mirrored instance.
 func (s *Service) mirrorBatches(view *naming.View, mirror *naming.Client) (commands []naming.Command) {
 	awaited := func(r *remoteInstance) bool {
-		return r != nil && !r.copied && !r.moved && (r.retained || len(r.batch) > 1)
+		return r != nil && s.copies[hostOf(r.Instance)] == nil && !r.outdated() && (r.retained || len(r.batch) > 1)
 	}
 	for h, r := range s.remote {
 		if !awaited(r) || r.retained {

@@ -21,7 +21,7 @@ type takeover struct {
 
 func newTakeover(t *testing.T, list ...*naming.Instance) *takeover {
 	w := &takeover{T: t, local: fsm.New(naming.V2, naming.Key{Namespace: "public", Group: "g", Name: "s"}), now: 1}
-	w.TakeOver = true
+	w.TakeOver, w.Batches = true, true
 	w.NewVersion = func() naming.Version { w.version++; return naming.Version{Time: w.version} }
 	w.Connected(w.now)
 	w.Listed(w.now, list)
@@ -88,6 +88,15 @@ func TestTakeoverMirrorsABatch(t *testing.T) {
 	w.expect("a", "b")
 	w.publish()
 	w.expect()
+}
+
+func TestRollbackMirrorsABatchThatHasLeft(t *testing.T) {
+	w := newTakeover(t, entry("a"), entry("b"))
+	w.TakeOver = false
+	w.publish(entry("a"), entry("b"))
+	w.expect("a", "b")
+	w.publish()
+	w.expect("mirrored a", "mirrored b")
 }
 
 func TestMirroredBatchYieldsToAnEarlierPublication(t *testing.T) {
@@ -166,10 +175,21 @@ func TestTakeoverEndsWithALocalDeregistration(t *testing.T) {
 	w.expect()
 
 	w = newTakeover(t, entry("a"))
+	w.expect("mirrored a")
 	w.publish(entry("a"))
 	w.expect("a")
 	w.publish()
+	w.OwnerChanged()
 	w.expect()
+}
+
+// A rollback is given up, after it has sent a client to the remote.
+func TestTakeoverMirrorsAClientThatHasGoneToTheRemote(t *testing.T) {
+	w := newTakeover(t, entry("a"))
+	w.publish(entry("a"))
+	w.expect("a")
+	w.publish()
+	w.expect("mirrored a")
 }
 
 func TestTakeoverAcceptsTheEndOfAMirroredInstance(t *testing.T) {
