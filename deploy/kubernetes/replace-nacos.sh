@@ -449,7 +449,7 @@ clients() {
         select(.labels.module == $of and (.version // "" | startswith("Nactor") | not)) |
         {$host, path: "/v2/core/loader/reloadClient", query: {connectionId}, parallel: true}'
 }
-send_away() {
+send_away() { # MODULE [COMMAND...], which follows each round
     local left attempts=5
     while left=$(clients "$1") || return; [ -n "$left" ]; do
         if [ $((attempts--)) = 0 ]; then
@@ -458,6 +458,7 @@ send_away() {
         fi
         request <<<"$left" >/dev/null 2>&1 || true # the responses are interleaved
         sleep 1
+        "${@:2}"
     done
 }
 
@@ -470,41 +471,44 @@ in_nacos_pods() {
 
 # A frozen list keeps an instance that deregisters, and only Nacos's log shows that. The client's address identifies it.
 NAMING_LOG=/home/nacos/logs/naming-server.log
-mark_log() { in_nacos_pods "wc -c <$NAMING_LOG >$NAMING_LOG.mark"; }
-copy_deregistrations() {
-    local removed
-    removed=$(in_nacos_pods "tail -c +\$(cat $NAMING_LOG.mark) $NAMING_LOG | grep 'Client remove for service'" | jq -Rc 'capture("namespace=.(?<namespace>.*)., group=.(?<group>.*)., " +
-        "name=.(?<name>.*)., ephemeral=true, .*}, [0-9]+_(?<ip>.*)_[0-9]+$")' | sort -u)
-    jq -c "$JQ"'catalog("")' <<<"$removed" | request | jq -c --slurpfile all <(echo "$removed") -n "$JQ"'[inputs] as $got | $all | to_entries[] | .value as $r |
-        [$got[.key].body.list?[]? | select(.ephemeral and .ip == $r.ip) | address] | unique | select(length == 1) |
-        {method: "DELETE", path: "/v1/ns/instance", query: (($r | key) + .[0])}' | request >/dev/null
+mark_log() {
+    from_each_nacos /v1/ns/operator/switches | jq -se 'all(.body.pushEnabled)' >/dev/null || return 0 # an earlier run has marked it
+    in_nacos_pods "wc -c <$NAMING_LOG >$NAMING_LOG.mark"
+    sleep 0.5 # for the pushes of what precedes the mark
+}
+copy_deregistrations() { # EPHEMERAL
+    in_nacos_pods "tail -c +\$(cat $NAMING_LOG.mark) $NAMING_LOG | grep 'Client remove for service'" | sort -u |
+        jq -Rnc --slurpfile all <(echo "$1") "$JQ"'($all | INDEX(key | tojson)) as $all | [inputs |
+            capture("namespace=.(?<namespace>.*)., group=.(?<group>.*)., name=.(?<name>.*)., ephemeral=true, .*}, [0-9]+_(?<ip>.*)_[0-9]+$")] | unique[] |
+            key as $key | .ip as $ip | [$all[$key | tojson].listed[]? | select(.ip == $ip) | address] | unique | select(length == 1) |
+            {method: "DELETE", path: "/v1/ns/instance", query: ($key + .[0])}' | request >/dev/null
 }
 
 # refresh_lists EPHEMERAL updates the frozen lists of all other services. Only a deletion does that, which Nacos
 # refuses unless the list is empty.
 refresh_lists() {
     local except deletions
-    except=$(dump services | jq -sc --slurpfile ephemeral <(echo "$1") "$JQ"'$ephemeral - map(select(.instances) | key) | INDEX(del(.groupName) | tojson)') &&
+    except=$(dump services | jq -sc --slurpfile ephemeral <(echo "$1") "$JQ"'($ephemeral | map(key)) - map(select(.instances) | key) | INDEX(del(.groupName) | tojson)') &&
         deletions=$(from_each_nacos /v1/ns/service/names | jq -c --slurpfile except <(echo "$except") '.host as $host | .body | .services // ."META-INF/services" |
             to_entries[] | {namespaceId: .key, serviceName: .value[]} | select($except[0][tojson] | not) | {$host, method: "DELETE", path: "/v1/ns/service", query: .}') &&
         request <<<"$deletions" | jq -se 'all(.status | IN(0, 403, 503) | not)' >/dev/null
 }
 
-# empty_nacos EPHEMERAL moves the clients that are still connected, and copies their last changes.
+# empty_nacos EPHEMERAL moves the clients that are still connected, and copies their last changes. EPHEMERAL
+# has the services with ephemeral instances.
 empty_nacos() {
     local hosts give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
     hosts=$(ready_pods "$nacos" | to_ips)
-    await 60 "Nacos to send its clients away$give_up" send_away config 3>&2
     await 60 "Nacos to hold registrations$give_up" hold_registrations
+    await 60 "Nacos to send its clients away$give_up" send_away config 3>&2
     sleep 1 # its lists lag
     sync_first=true await_copied 60 remote "$give_up"
     say "moving the last clients"
     mark_log
-    sleep 0.5 # for the pushes of what precedes the mark
     # Without pushes, its lists keep the instances of the clients that leave.
     await 60 "Nacos to stop its pushes$give_up" set_switch pushEnabled false false
-    await 60 "Nacos to send its clients away$give_up" send_away naming 3>&2
-    copy_deregistrations
+    await 60 "Nacos to send its clients away$give_up" send_away naming copy_deregistrations "$1" 3>&2
+    copy_deregistrations "$1"
     if [[ ! $(saved .version) =~ ^2\.[0-2]\. ]]; then # SDKs write persistent instances over gRPC
         await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
         sync_first=true await_copied 60 remote "$give_up"
@@ -541,6 +545,7 @@ switch() {
             say "waiting $dns_wait s for DNS caches"
             sleep $((began + dns_wait > SECONDS ? began + dns_wait - SECONDS : 0))
         fi
+        repair_replicas || true # so that no client goes missing in the next minutes
         await 900 "the bridge to sync" has_synced
         await_copied 900 remote
         compare_lists "$(nacos_ips | sed -n 1p)" '.ip, .port' # Nacos's own nodes and pushes can disagree on the rest
@@ -560,7 +565,7 @@ switch() {
     if [ "$phase" = switching ]; then
         if shares_database; then keep_reloading; fi
         check_health false
-        ephemeral=$(services | jq -c "$JQ"'select(any(.listed[]; .ephemeral)) | key')
+        ephemeral=$(services | jq -c '{namespace, group, name, listed: [.listed[] | select(.ephemeral) | {ip, port, clusterName}]} | select(.listed != [])')
     fi
     point nactor "$name"
     if [ "$phase" = switching ] && [ "$(replicas "$nacos")" != 0 ]; then empty_nacos "$ephemeral"; fi
@@ -686,6 +691,11 @@ keep_reloading() {
             echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --noproxy "*" -X POST "http://$ip:8848/nacos/v1/cs/ops/localCache"; done; done' - $(nacos_ips) >/dev/null 2>&1 &
 }
 
+# A new Java process can take longer for its first publication than an SDK waits.
+warm_up() {
+    jq -Rc '{host: ., method: ("POST", "DELETE"), path: "/v1/cs/configs", query: {dataId: "replace-nacos-probe", group: "NACTOR", content: "warm"}}' <<<"$ips" | fetch >/dev/null
+}
+
 has_restarted() {
     kube get pod "$1" -o json | jq -e --arg old "$2" '.metadata.uid != $old and any(.status.conditions[]?; .type == "Ready" and .status == "True")' >/dev/null
 }
@@ -744,6 +754,7 @@ back() {
         say "copying the data"
         ips=$(nacos_ips)
         check_database
+        warm_up
         copy_health_checks
         start_bridge --services '*'
         await_copied 900 local
