@@ -121,7 +121,8 @@ func (r takeoverRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Com
 	case naming.Register:
 		registered = c.Instance
 	case naming.Beat:
-		if err := r.registerOwn(ctx, target{key, c.Addr}); err != nil {
+		// The reading may be outdated, so an online instance is reported as unknown, and its SDK registers.
+		if online, err := r.registerOwn(ctx, target{key, c.Addr}); err != nil || online {
 			return result, err
 		}
 		registered = c.Instance
@@ -141,24 +142,24 @@ func (r takeoverRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Com
 }
 
 // registerOwn repeats, at the first heartbeat, what the application had registered on the remote. Its SDK
-// would register less: an offline instance as online, or one without its metadata.
-func (r takeoverRegistry) registerOwn(ctx context.Context, t target) error {
+// may register less: an offline instance as online, or one without its metadata.
+func (r takeoverRegistry) registerOwn(ctx context.Context, t target) (online bool, err error) {
 	v := r.takeover.cfg.Reader.View(t.Key)
 	if v == nil {
-		return nil
+		return false, nil
 	}
 	listed := v.FindClient(t.IP, t.Port, true)
 	if listed == nil || !listed.Client.IsMirror() || listed.Cluster != t.Cluster {
-		return nil
+		return false, nil
 	}
 	own := r.takeover.bridge.Registered(t.Key, listed)
 	if len(own) == 0 {
-		return nil
+		return false, nil
 	}
 	in := withHeartbeats(own[0])
 	in.ID, in.Cluster = listed.ID, listed.Cluster
-	_, err := r.Do(ctx, t.Key, naming.Register{Instance: in})
-	return err
+	_, err = r.Do(ctx, t.Key, naming.Register{Instance: in})
+	return in.Enabled, err
 }
 
 // Connections wraps the connections of 2.x clients.
