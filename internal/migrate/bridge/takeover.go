@@ -21,7 +21,7 @@ import (
 // has ended, so it is independent of the sessions.
 type takeover struct {
 	// frozen is set once the remote has stopped its pushes, in order to send its clients away. Its lists
-	// then stand still.
+	// are then no longer updated.
 	frozen atomic.Bool
 
 	ephemeral, persistent registrations
