@@ -132,7 +132,7 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		}
 		prev, r := before[h], &remoteInstance{Instance: in, marked: marked, copied: marked}
 		if prev != nil {
-			r.copied = marked || prev.copied && !prev.marked
+			r.copied = marked || (prev.copied && !prev.marked)
 			r.mirrored, r.moved, r.ended = prev.mirrored, prev.moved, prev.ended
 			if prev.Healthy && !in.Healthy && !prev.copied && now < s.graceEnd {
 				r = &remoteInstance{Instance: prev.Instance, retained: true, expires: min(now.Add(HeartbeatGrace), s.graceEnd), unhealthy: in}
