@@ -20,7 +20,7 @@ const (
 	// maxUnanswered is the number of probes in a row after which a silent port counts as closed. The address
 	// of a deleted pod refuses nothing.
 	maxUnanswered = 4
-	// maxSilent is the number of silent ports beyond which, if they are the majority, the fault is taken to be here.
+	// maxSilent is the number of silent ports beyond which, if fewer answer, the fault is taken to be here.
 	maxSilent = 5
 	// reprobeInterval is the time between probes of a port that has never accepted a connection.
 	reprobeInterval = 10 * time.Second
@@ -69,13 +69,30 @@ func (ps ports) probe(ctx context.Context, addresses map[string]bool, stale bool
 			silent = append(silent, p)
 		}
 	}
-	if len(silent) <= max(maxSilent, answered) {
+	if len(silent) <= maxSilent || ps.answerElsewhere(ctx, addresses, len(silent)-answered) {
 		for _, p := range silent {
 			p.unanswered++
 			p.closed = p.unanswered >= maxUnanswered
 		}
 	}
 	return len(due)
+}
+
+// answerElsewhere reports whether n ports beside some addresses still accept connections. Those have
+// moved here, so at the end the stopped ones are the majority of the rest.
+func (ps ports) answerElsewhere(ctx context.Context, addresses map[string]bool, n int) bool {
+	var sample []string
+	for address, p := range ps {
+		if len(sample) < 2*n && p.accepted && !p.closed && !addresses[address] {
+			sample = append(sample, address)
+		}
+	}
+	for _, err := range network.Probe(ctx, slices.Values(sample), probeTimeout) {
+		if err == nil {
+			n--
+		}
+	}
+	return n <= 0
 }
 
 // removeStopped has the leader remove the mirrored instances whose ports have closed, until ctx is done.

@@ -41,6 +41,39 @@ func TestSilenceOfAllPortsClosesNone(t *testing.T) {
 	}
 }
 
+// someSilent is a network on which only some addresses do not answer.
+type someSilent struct {
+	network.Simulated
+	silent map[string]bool
+}
+
+func (n *someSilent) DialContext(_ context.Context, _, address string) (net.Conn, error) {
+	if n.silent[address] {
+		return nil, os.ErrDeadlineExceeded
+	}
+	conn, _ := net.Pipe()
+	return conn, nil
+}
+
+func TestSilentPortsCloseWhileTheMovedOnesAnswer(t *testing.T) {
+	all, stopped := map[string]bool{}, map[string]bool{}
+	for i := range maxSilent + 1 {
+		all[fmt.Sprint("127.0.0.1:", i)], all[fmt.Sprint("127.0.0.2:", i)], stopped[fmt.Sprint("127.0.0.2:", i)] = true, true, true
+	}
+	ps, n := ports{}, &someSilent{}
+	ctx := network.With(t.Context(), network.Network{Simulated: n})
+	ps.probe(ctx, all, false)
+	n.silent = stopped
+	for range maxUnanswered {
+		ps.probe(ctx, stopped, true)
+	}
+	for address, port := range ps {
+		if port.closed != stopped[address] {
+			t.Errorf("%s: closed = %t", address, port.closed)
+		}
+	}
+}
+
 func TestPortCountsAsClosed(t *testing.T) {
 	var open, refuses, silent error = nil, syscall.ECONNREFUSED, os.ErrDeadlineExceeded
 	for name, c := range map[string]struct {
