@@ -78,7 +78,10 @@ func (s *session) applyUpdate(key naming.Key, svc *service, update *serviceUpdat
 	if update.listed && conn.up {
 		svc.rules.Listed(s.cfg.Clock.Now(), update.list)
 	}
-	if update.failed || ownerEpoch != svc.ownerEpoch {
+	if update.failed {
+		svc.rules.PlanFailed()
+	}
+	if ownerEpoch != svc.ownerEpoch {
 		svc.ownerEpoch = ownerEpoch
 		svc.rules.OwnerChanged()
 	}

@@ -110,6 +110,9 @@ func (s *Service) Disconnected() {
 	}
 }
 
+// PlanFailed records that a local command has failed, which may have been one for a standby instance.
+func (s *Service) PlanFailed() { s.standby = nil }
+
 // OwnerChanged records that the service may have a new owner, which does not know the standby
 // instances, and may lack mirrored ones.
 func (s *Service) OwnerChanged() {

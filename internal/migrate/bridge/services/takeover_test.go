@@ -204,5 +204,6 @@ func TestTakeoverAcceptsTheEndOfAMirroredInstance(t *testing.T) {
 	if ended := w.Step(w.now, w.local.View(), naming.MirrorClient("here")).Ended; len(ended) != 1 {
 		t.Errorf("the remote is to deregister %v, want one instance", ended)
 	}
+	w.PlanFailed()
 	w.expect()
 }
