@@ -25,6 +25,7 @@ Variables: NACTOR_USER (nacos) and NACTOR_PASSWORD of an administrator; RELEASE 
 Nactor's Helm release; DNS_WAIT (70), the seconds for which applications may use an old DNS answer;
 ERASE_NACOS=true, to switch although Nacos's embedded storage ends with its pods;
 DROP_POD_NAMES=true, to switch although the names of Nacos's pods end, because its Service is not headless;
+SKIP_PORT_9849=true, to go on although Nactor cannot read that port of Nacos;
 ABANDON_NACTOR=true, to go back without Nactor's services, because Nactor is down.
 END
     exit 2
@@ -416,6 +417,8 @@ copy_data() {
     import_data "$(kinds)"
     forget # the bridge could not tell which imported instances Nacos has deleted since
     if shares_database; then start_bridge --take-over --services '*'; else start_bridge --take-over; fi
+    [ "${SKIP_PORT_9849:-}" = true ] || await 30 "Nactor to read Nacos's port 9849, without which it would undo what applications change during the switch.
+Nacos still serves. Allow those connections, set SKIP_PORT_9849=true, or give up with the command back" bridge_is '.registrationsProblem == null' .registrationsProblem
 }
 
 # These functions act on the Nacos pods at $hosts.
@@ -436,9 +439,10 @@ set_switch() {
 
 # Open connections go on sending registrations and heartbeats to Nacos. A 503 moves a connection to Nactor, but an SDK
 # may have more of them than attempts. So a registration gets "100 Continue", waits until Nacos ends, and is retried.
-hold_registrations() {
+HOLD='{"instance?": 100}' MOVE='{"instance?": 100, "instance/beat": 503}'
+limit_urls() {
     local limits
-    limits=$(jq -nc '[("v1", "v2") | {"/nacos/\(.)/ns/instance?": 100, "/nacos/\(.)/ns/instance/beat": 503}] | add')
+    limits=$(jq -c '[("v1", "v2") as $api | with_entries(.key |= "/nacos/\($api)/ns/\(.)")] | add' <<<"$1")
     set_switch limitedUrlMap "$limits" "$(jq -r 'to_entries | map("\(.key):\(.value)") | join(",")' <<<"$limits")"
 }
 
@@ -499,7 +503,9 @@ refresh_lists() {
 empty_nacos() {
     local hosts give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
     hosts=$(ready_pods "$nacos" | to_ips)
-    await 60 "Nacos to hold registrations$give_up" hold_registrations
+    await 60 "Nacos to hold registrations$give_up" limit_urls "$HOLD"
+    sleep 1 # Nactor forwards heartbeats until Nacos rejects them, and must have read the last registrations by then
+    await 60 "Nacos to reject heartbeats$give_up" limit_urls "$MOVE"
     await 60 "Nacos to send its clients away$give_up" send_away config 3>&2
     sleep 1 # its lists lag
     sync_first=true await_copied 60 remote "$give_up"
@@ -776,7 +782,8 @@ back() {
         [ -z "$(headless)" ] || write_hosts ''
         say "waiting for the applications"
         await 180 "applications to leave Nactor; none may use its own name" all_have_left
-        await 60 "the repair of Nacos's replicas" repair_replicas
+        [ "${SKIP_PORT_9849:-}" = true ] || await 60 "the repair of Nacos's replicas, without which it drops instances and overrides. Let Nactor
+connect to its port 9849, or set SKIP_PORT_9849=true" repair_replicas
         await_copied 180 local
         compare_configs
         set_phase nacos

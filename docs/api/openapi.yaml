@@ -9376,6 +9376,7 @@ components:
         leader: {type: string, description: 'Address of the bridge leader, which has the full status. Omitted if it is this node.'}
         version: {type: string, description: Version that the remote server reports.}
         problem: {type: string, description: Why the two sides are out of sync. Omitted if they are in sync.}
+        registrationsProblem: {type: string, description: Why a takeover has yet to read the registrations from the remote server's port 9849.}
         here: {type: integer, description: Number of locally registered instances.}
         there: {type: integer, description: Number of instances registered only on the remote server.}
         remain: {type: array, items: {type: string}, description: Up to 100 services that those remote instances belong to.}

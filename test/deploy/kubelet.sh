@@ -32,6 +32,7 @@ root=$PWD
 cd "$work"
 small=resources.requests.cpu=50m
 export TOKEN='' NACTOR_PASSWORD=made-up-password-1 DNS_WAIT=42
+export SKIP_PORT_9849=true # the simulated Java has no Distro
 
 api() { request -X "$1" "http://$server:8848/nacos/v1$2&accessToken=$TOKEN"; }
 rolled_out() { kubectl rollout status "statefulset/$1" --timeout=5m >/dev/null; }
@@ -255,6 +256,7 @@ scene_standalone() {
     kubectl create service clusterip all --tcp=80 --dry-run=client -o json | jq '.spec.selector = {umbrella: "all"}' | kubectl create -f - >/dev/null
     rejects 'narrow their selectors: all' replace switch
     kubectl delete service all >/dev/null
+    DROP_POD_NAMES=true SKIP_PORT_9849='' rejects 'port 9849' replace switch
 
     step "  there, and a rollback that is given up"
     DROP_POD_NAMES=true replace switch 2>replace.out

@@ -269,35 +269,41 @@ func TestBridgeTakesOver(t *testing.T) {
 	}
 }
 
+// provider is an application on the remote, with an open port.
+type provider struct {
+	*httptest.Server
+	probes atomic.Int32
+}
+
+func (s *bridgeTest) startProvider(name string) *provider {
+	p := &provider{Server: httptest.NewUnstartedServer(nil)}
+	p.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+		if state == http.StateNew {
+			p.probes.Add(1)
+		}
+	}
+	p.Start()
+	s.Cleanup(p.Close)
+	in := app(0)
+	in.IP, in.Port = "127.0.0.1", p.Listener.Addr().(*net.TCPAddr).Port
+	s.remote.Register(name, bridged, in)
+	return p
+}
+
+func (p *provider) awaitProbes(t *testing.T, n int32) {
+	t.Helper()
+	p.probes.Store(0)
+	proctest.Eventually(t, proctest.Timeout, "probes", func() bool { return p.probes.Load() >= n })
+}
+
 // The remote stops its pushes, sends its clients away, and ends.
 func TestTakeoverDropsWhatStopsOnTheWay(t *testing.T) {
 	t.Parallel()
 	s, _ := newBridgeTest(t, "2.5.1")
-	var probes atomic.Int32
-	provider := httptest.NewUnstartedServer(nil)
-	provider.Config.ConnState = func(_ net.Conn, state http.ConnState) {
-		if state == http.StateNew {
-			probes.Add(1)
-		}
-	}
-	provider.Start()
-	defer provider.Close()
-	stopping := app(0)
-	stopping.IP, stopping.Port = "127.0.0.1", provider.Listener.Addr().(*net.TCPAddr).Port
-	s.remote.Register("stopping", bridged, stopping)
-	s.registerRemote(1)
+	running, stopping := s.startProvider("running"), s.startProvider("stopping")
 	s.registerRemote(2)
 	s.start("--take-over")
-	awaitProbe := func() {
-		t.Helper()
-		proctest.Eventually(t, proctest.Timeout, "a probe", func() error {
-			if probes.Swap(0) == 0 {
-				return errors.New("none has arrived")
-			}
-			return nil
-		})
-	}
-	awaitProbe()
+	proctest.Eventually(t, proctest.Timeout, "the first probes", func() bool { return running.probes.Load() > 0 && stopping.probes.Load() > 0 })
 	s.remote.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		frozen := strings.HasSuffix(r.URL.Path, "/operator/switches")
 		if frozen {
@@ -305,14 +311,39 @@ func TestTakeoverDropsWhatStopsOnTheWay(t *testing.T) {
 		}
 		return frozen
 	})
-	awaitProbe()          // only a frozen remote causes a second one
-	s.deregisterRemote(1) // it has been sent away
-	s.deregisterLocal(2)  // likewise, and has then stopped
-	provider.Close()
-	proctest.Eventually(t, proctest.Timeout, "only the running application to be listed", func() error {
-		if got := s.listLocal(); got != app(1).IP+":80" {
-			return errors.New(got)
+	running.awaitProbes(t, 1) // only a frozen remote causes a second one
+	s.deregisterLocal(2)      // it has been sent away, and has then stopped
+	stopping.Close()
+	want := running.Listener.Addr().String()
+	proctest.Eventually(t, proctest.Timeout, "only the running application to be listed", func() bool { return s.listLocal() == want })
+	running.awaitProbes(t, 5) // more than it takes to drop a silent one
+	if got := s.listLocal(); got != want {
+		t.Errorf("got %q, want %s", got, want)
+	}
+}
+
+// A 1.x client has connections to both sides, and its instance is still the remote's.
+func TestTakeoverForwardsHeartbeatsAndDeregistrations(t *testing.T) {
+	t.Parallel()
+	s, _ := newBridgeTest(t, "2.2.3")
+	s.registerRemote(1)
+	var beats, deregistrations atomic.Int32
+	s.remote.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		count := map[string]*atomic.Int32{"PUT /nacos/v1/ns/instance/beat": &beats, "DELETE /nacos/v1/ns/instance": &deregistrations}[r.Method+" "+r.URL.Path]
+		if count == nil || r.FormValue("ip") != app(1).IP {
+			return false
 		}
-		return nil
+		count.Add(1)
+		fmt.Fprint(w, `{"code": 10200}`)
+		return true
 	})
+	s.start("--take-over")
+	s.awaitListed(1)
+	s.awaitStatus("Cannot read Nacos's port 9849")
+	proctest.Eventually(t, proctest.Timeout, "a heartbeat on the remote", func() bool {
+		s.local.must("PUT", "/nacos/v1/ns/instance/beat", url.Values{"serviceName": {"s"}, "ip": {app(1).IP}, "port": {"80"}})
+		return beats.Load() > 0
+	})
+	s.deregisterLocal(1)
+	proctest.Eventually(t, proctest.Timeout, "a deregistration on the remote", func() bool { return deregistrations.Load() > 0 })
 }

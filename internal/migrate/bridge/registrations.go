@@ -76,13 +76,29 @@ const readBackoffFactor = 4
 
 // readEphemeral keeps the ephemeral registrations of a takeover current, until that fails.
 func (b *Bridge) readEphemeral(ctx context.Context, t *takeover, server *nacos.Server) {
-	err := t.ephemeral.follow(ctx, &t.frozen, server, (*nacosclient.Conn).EphemeralRegistrations)
-	if ctx.Err() == nil && t.ephemeral.readAt.IsZero() {
-		t.unreadable.Do(func() {
-			b.cfg.Logger.Warn("cannot read the registrations of the remote server, so a change that an application makes while it moves "+
-				"here will be undone; allow connections to Nacos's port 9849", "err", err)
-		})
+	err := t.ephemeral.follow(ctx, &t.frozen, server, func(conn *nacosclient.Conn) (nacosclient.Registrations, error) {
+		read, err := conn.EphemeralRegistrations()
+		if err == nil {
+			t.unreadable.Store(nil)
+		}
+		return read, err
+	})
+	if ctx.Err() == nil && t.unreadable.Load() != nil && t.unreadable.Swap(&err) == &errConnecting {
+		b.cfg.Logger.Warn("cannot read the registrations of the remote server, so a change that an application makes while it moves "+
+			"here will be undone; allow connections to Nacos's port 9849", "err", err)
 	}
+}
+
+// registrationsProblem returns why a takeover has yet to read the remote's registrations, or "".
+func (b *Bridge) registrationsProblem() string {
+	t := b.takeover.Load()
+	if t == nil {
+		return errConnecting.Error()
+	}
+	if err := t.unreadable.Load(); err != nil {
+		return (*err).Error()
+	}
+	return ""
 }
 
 // readPersistent does the same for the persistent ones, which takes longer.

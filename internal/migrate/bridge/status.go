@@ -28,6 +28,8 @@ type Status struct {
 	Leader  string `json:"leader,omitempty"`  // address of the leader; "" for this node
 	Version string `json:"version,omitempty"` // of the remote
 	Problem string `json:"problem,omitempty"` // why the sides are out of sync; "" if in sync
+	// RegistrationsProblem is why a takeover cannot tell an application's change from an operator's.
+	RegistrationsProblem string `json:"registrationsProblem,omitempty"`
 
 	Local      int      `json:"here"`                // instances that applications have registered locally
 	Remote     int      `json:"there"`               // mirrored instances: registered on the remote only
@@ -64,6 +66,9 @@ func (b *Bridge) Status(leader string) (Status, error) {
 
 		MergePersistent: settings.MergePersistent,
 		TakeOver:        settings.TakeOver,
+	}
+	if settings.TakeOver {
+		out.RegistrationsProblem = b.registrationsProblem()
 	}
 	if out.Conflicts, err = readConflicts(b.cfg.Documents, settings); err != nil {
 		return out, err

@@ -25,7 +25,8 @@ type takeover struct {
 	frozen atomic.Bool
 
 	ephemeral, persistent registrations
-	unreadable            sync.Once // warns that they cannot be read
+	// unreadable is why the ephemeral ones have never been read, or nil.
+	unreadable atomic.Pointer[error]
 }
 
 // takeoverID returns the ID of the bridge if it takes over, and otherwise "".
@@ -65,6 +66,21 @@ func (b *Bridge) Registered(key naming.Key, in *naming.Instance) []*naming.Insta
 	}
 }
 
+// forwardTimeout is shorter than any SDK's wait for a heartbeat.
+const forwardTimeout = time.Second
+
+// ForwardBeat sends the heartbeat of a mirrored instance to the remote, and reports whether that has accepted it.
+func (b *Bridge) ForwardBeat(ctx context.Context, key naming.Key, mirrored *naming.Instance) bool {
+	t, s := b.takeover.Load(), b.current()
+	if t == nil || t.frozen.Load() || s == nil || !s.connected() {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
+	defer cancel()
+	known, _ := s.server.Beat(ctx, key, mirrored) // the instance then moves here
+	return known
+}
+
 // runTakeovers runs the tasks of each takeover, until ctx is done.
 func (b *Bridge) runTakeovers(ctx context.Context) {
 	for wake.Sleep(ctx, pollInterval) == nil {
@@ -76,6 +92,7 @@ func (b *Bridge) runTakeovers(ctx context.Context) {
 
 func (b *Bridge) runTakeover(ctx context.Context, id string) {
 	t := &takeover{}
+	t.unreadable.Store(&errConnecting)
 	b.takeover.Store(t)
 	defer b.takeover.Store(nil)
 	var wg sync.WaitGroup

@@ -17,7 +17,7 @@ type Takeover struct {
 	arrived sync.Map // of target; the value is the ID of the bridge
 }
 
-// Bridge is what a [Takeover] needs to know of the bridge. Its methods do not block.
+// Bridge is what a [Takeover] needs of the bridge. Only ForwardBeat blocks.
 type Bridge interface {
 	// TakingOver returns the ID of the bridge if it takes a service over, and otherwise "".
 	TakingOver(naming.Key) string
@@ -26,6 +26,8 @@ type Bridge interface {
 	// Registered returns what applications are known to have registered on the remote at an instance's address,
 	// the latest first.
 	Registered(naming.Key, *naming.Instance) []*naming.Instance
+	// ForwardBeat reports whether the remote has accepted the heartbeat of a mirrored instance.
+	ForwardBeat(context.Context, naming.Key, *naming.Instance) bool
 }
 
 // NewTakeover returns the Takeover of a node.
@@ -121,9 +123,15 @@ func (r takeoverRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Com
 	case naming.Register:
 		registered = c.Instance
 	case naming.Beat:
-		// The reading may be outdated, so an online instance is reported as unknown, and its SDK registers.
-		if online, err := r.registerOwn(ctx, target{key, c.Addr}); err != nil || online {
-			return result, err
+		if listed := r.takeover.mirrored(target{key, c.Addr}); listed != nil {
+			// It stays on the remote while its other connections can still change it there.
+			if r.takeover.bridge.ForwardBeat(ctx, key, listed) {
+				return naming.Result{Known: true, Interval: naming.BeatInterval(listed.Metadata)}, nil
+			}
+			// The reading may be outdated, so an online instance is reported as unknown, and its SDK registers.
+			if online, err := r.registerOwn(ctx, key, listed); err != nil || online {
+				return result, err
+			}
 		}
 		registered = c.Instance
 	case naming.Deregister:
@@ -141,24 +149,26 @@ func (r takeoverRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Com
 	return result, err
 }
 
+// mirrored returns the listed instance at an address if it is a mirrored one, or nil.
+func (o *Takeover) mirrored(t target) *naming.Instance {
+	if v := o.cfg.Reader.View(t.Key); v != nil {
+		if in := v.FindClient(t.IP, t.Port, true); in != nil && in.Client.IsMirror() && in.Cluster == t.Cluster {
+			return in
+		}
+	}
+	return nil
+}
+
 // registerOwn repeats, at the first heartbeat, what the application had registered on the remote. Its SDK
 // may register less: an offline instance as online, or one without its metadata.
-func (r takeoverRegistry) registerOwn(ctx context.Context, t target) (online bool, err error) {
-	v := r.takeover.cfg.Reader.View(t.Key)
-	if v == nil {
-		return false, nil
-	}
-	listed := v.FindClient(t.IP, t.Port, true)
-	if listed == nil || !listed.Client.IsMirror() || listed.Cluster != t.Cluster {
-		return false, nil
-	}
-	own := r.takeover.bridge.Registered(t.Key, listed)
+func (r takeoverRegistry) registerOwn(ctx context.Context, key naming.Key, listed *naming.Instance) (online bool, err error) {
+	own := r.takeover.bridge.Registered(key, listed)
 	if len(own) == 0 {
 		return false, nil
 	}
 	in := withHeartbeats(own[0])
 	in.ID, in.Cluster = listed.ID, listed.Cluster
-	_, err = r.Do(ctx, t.Key, naming.Register{Instance: in})
+	_, err = r.Do(ctx, key, naming.Register{Instance: in})
 	return in.Enabled, err
 }
 

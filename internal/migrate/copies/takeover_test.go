@@ -15,7 +15,10 @@ type fakeBridge struct {
 	id      string
 	claimed bool
 	own     []*naming.Instance
+	serves  bool // the remote accepts heartbeats
 }
+
+func (b *fakeBridge) ForwardBeat(context.Context, naming.Key, *naming.Instance) bool { return b.serves }
 
 func (b *fakeBridge) TakingOver(naming.Key) string { return b.id }
 
@@ -98,6 +101,14 @@ func TestTakeoverOverHTTP(t *testing.T) {
 	r.expect(t, "override 5", "await peers", "naming.Beat", "naming.Deregister")
 	o.HTTP(r).Do(t.Context(), key, naming.Deregister{Addr: instance(1).Addr(), Ephemeral: true})
 	r.expect(t, "naming.Deregister", "naming.Deregister")
+}
+
+func TestInstanceStaysOnTheRemoteWhileThatAcceptsItsHeartbeats(t *testing.T) {
+	o, r := takeoverOf(&fakeBridge{id: "bridge", own: []*naming.Instance{instance(2)}, serves: true}, instance(5))
+	if result, _ := o.HTTP(r).Do(t.Context(), key, naming.Beat{Addr: instance(1).Addr()}); !result.Known {
+		t.Error("the SDK is made to register")
+	}
+	r.expect(t)
 }
 
 func TestFirstHeartbeatRepeatsTheKnownRegistration(t *testing.T) {

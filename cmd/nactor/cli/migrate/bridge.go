@@ -224,6 +224,9 @@ func printBridge(w io.Writer, s bridge.Status) (migrated bool) {
 	if s.Problem != "" {
 		fmt.Fprintf(w, "Not in sync: %s\n", cli.Sanitize(s.Problem))
 	}
+	if s.RegistrationsProblem != "" {
+		fmt.Fprintf(w, "Cannot read Nacos's port 9849, so changes of moving applications are undone: %s\n", cli.Sanitize(s.RegistrationsProblem))
+	}
 	if s.Missing > 0 {
 		fmt.Fprintf(w, "%d configs disappeared from the remote server at once. "+
 			"They are kept on this server until you decide: see nactor bridge missing --help\n", s.Missing)
