@@ -429,20 +429,20 @@ from_each_nacos() {
         jq -sc --arg hosts "$hosts" 'to_entries[] | {host: ($hosts | split("\n"))[.key], body: .value}'
 }
 
-# set_switch NAME JSON TEXT sets it until a restart. Earlier versions forget such a switch when they get the next,
+# set_switch NAME JSON TEXT [ENTRY] sets it until a restart. Earlier versions forget such a switch when they get the next,
 # unless that comes in a batch, and later ones ignore a batch.
 set_switch() {
     local put='select(.body[$name] != $value) | {host, method: "PUT", path: "/v1/ns/operator/switches", query: {debug: true}} as $put | $put * {query: '
     from_each_nacos /v1/ns/operator/switches | jq -c --arg name "$1" --argjson value "$2" "$put"'{entry: "batch", value: (.body | .[$name] = $value)}}' | request >/dev/null
-    from_each_nacos /v1/ns/operator/switches | jq -c --arg name "$1" --argjson value "$2" --arg text "$3" "$put"'{entry: $name, value: $text}}' | fetch >/dev/null
+    from_each_nacos /v1/ns/operator/switches | jq -c --arg name "$1" --argjson value "$2" --arg text "$3" --arg entry "${4:-$1}" "$put"'{$entry, value: $text}}' | fetch >/dev/null
 }
 
 # Open connections go on sending registrations and heartbeats to Nacos. A 503 moves a connection to Nactor, but an SDK
 # may have more of them than attempts. So a registration gets "100 Continue", waits until Nacos ends, and is retried.
-HOLD='{"instance?": 100}' MOVE='{"instance?": 100, "instance/beat": 503}'
-limit_urls() {
+hold_registrations() {
     local limits
-    limits=$(jq -c '[("v1", "v2") as $api | with_entries(.key |= "/nacos/\($api)/ns/\(.)")] | add' <<<"$1")
+    limits=$(jq -nc '[("v1", "v2") | {"/nacos/\(.)/ns/instance?": 100, "/nacos/\(.)/ns/instance/beat": 503}] | add')
+    set_switch healthCheckEnabled false false check || return
     set_switch limitedUrlMap "$limits" "$(jq -r 'to_entries | map("\(.key):\(.value)") | join(",")' <<<"$limits")"
 }
 
@@ -503,11 +503,9 @@ refresh_lists() {
 empty_nacos() {
     local hosts give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
     hosts=$(ready_pods "$nacos" | to_ips)
-    await 60 "Nacos to hold registrations$give_up" limit_urls "$HOLD"
-    sleep 1 # Nactor forwards heartbeats until Nacos rejects them, and must have read the last registrations by then
-    await 60 "Nacos to reject heartbeats$give_up" limit_urls "$MOVE"
+    await 60 "Nacos to hold registrations$give_up" hold_registrations
     await 60 "Nacos to send its clients away$give_up" send_away config 3>&2
-    sleep 1 # its lists lag
+    sleep 1 # its lists and replicas lag
     sync_first=true await_copied 60 remote "$give_up"
     say "moving the last clients"
     mark_log
@@ -541,6 +539,7 @@ switch() {
         say "checking; nothing changes until that is done"
         check
         set_phase nacos
+        repair_replicas || true # so that no client goes missing during the copy
         say "moving the names of the pods to aliases"
         create_aliases
         use_aliases
@@ -551,7 +550,7 @@ switch() {
             say "waiting $dns_wait s for DNS caches"
             sleep $((began + dns_wait > SECONDS ? began + dns_wait - SECONDS : 0))
         fi
-        repair_replicas || true # so that no client goes missing in the next minutes
+        repair_replicas || true # nor in the next minutes
         await 900 "the bridge to sync" has_synced
         await_copied 900 remote
         compare_lists "$(nacos_ips | sed -n 1p)" '.ip, .port' # Nacos's own nodes and pushes can disagree on the rest

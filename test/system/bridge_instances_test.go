@@ -334,15 +334,15 @@ func TestTakeoverForwardsHeartbeatsAndDeregistrations(t *testing.T) {
 			return false
 		}
 		count.Add(1)
-		fmt.Fprint(w, `{"code": 10200}`)
+		w.WriteHeader(http.StatusServiceUnavailable)
 		return true
 	})
 	s.start("--take-over")
 	s.awaitListed(1)
 	s.awaitStatus("Cannot read Nacos's port 9849")
 	proctest.Eventually(t, proctest.Timeout, "a heartbeat on the remote", func() bool {
-		s.local.must("PUT", "/nacos/v1/ns/instance/beat", url.Values{"serviceName": {"s"}, "ip": {app(1).IP}, "port": {"80"}})
-		return beats.Load() > 0
+		response := s.local.must("PUT", "/nacos/v1/ns/instance/beat", url.Values{"serviceName": {"s"}, "ip": {app(1).IP}, "port": {"80"}})
+		return beats.Load() > 0 && strings.Contains(response, "10200")
 	})
 	s.deregisterLocal(1)
 	proctest.Eventually(t, proctest.Timeout, "a deregistration on the remote", func() bool { return deregistrations.Load() > 0 })

@@ -69,7 +69,8 @@ func (b *Bridge) Registered(key naming.Key, in *naming.Instance) []*naming.Insta
 // forwardTimeout is shorter than any SDK's wait for a heartbeat.
 const forwardTimeout = time.Second
 
-// ForwardBeat sends the heartbeat of a mirrored instance to the remote, and reports whether that has accepted it.
+// ForwardBeat sends the heartbeat of a mirrored instance to the remote, and reports whether the instance
+// stays there. It does until the remote's lists freeze, so that its last change there is known by then.
 func (b *Bridge) ForwardBeat(ctx context.Context, key naming.Key, mirrored *naming.Instance) bool {
 	t, s := b.takeover.Load(), b.current()
 	if t == nil || t.frozen.Load() || s == nil || !s.connected() {
@@ -77,8 +78,8 @@ func (b *Bridge) ForwardBeat(ctx context.Context, key naming.Key, mirrored *nami
 	}
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
-	known, _ := s.server.Beat(ctx, key, mirrored) // the instance then moves here
-	return known
+	known, err := s.server.Beat(ctx, key, mirrored)
+	return known || err != nil // the remote may be slow, or reject heartbeats in order to move their connections
 }
 
 // runTakeovers runs the tasks of each takeover, until ctx is done.

@@ -26,7 +26,7 @@ type Bridge interface {
 	// Registered returns what applications are known to have registered on the remote at an instance's address,
 	// the latest first.
 	Registered(naming.Key, *naming.Instance) []*naming.Instance
-	// ForwardBeat reports whether the remote has accepted the heartbeat of a mirrored instance.
+	// ForwardBeat passes on the heartbeat of a mirrored instance, and reports whether that stays on the remote.
 	ForwardBeat(context.Context, naming.Key, *naming.Instance) bool
 }
 
@@ -128,8 +128,7 @@ func (r takeoverRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Com
 			if r.takeover.bridge.ForwardBeat(ctx, key, listed) {
 				return naming.Result{Known: true, Interval: naming.BeatInterval(listed.Metadata)}, nil
 			}
-			// The reading may be outdated, so an online instance is reported as unknown, and its SDK registers.
-			if online, err := r.registerOwn(ctx, key, listed); err != nil || online {
+			if err := r.registerOwn(ctx, key, listed); err != nil {
 				return result, err
 			}
 		}
@@ -160,16 +159,16 @@ func (o *Takeover) mirrored(t target) *naming.Instance {
 }
 
 // registerOwn repeats, at the first heartbeat, what the application had registered on the remote. Its SDK
-// may register less: an offline instance as online, or one without its metadata.
-func (r takeoverRegistry) registerOwn(ctx context.Context, key naming.Key, listed *naming.Instance) (online bool, err error) {
+// would register less, such as an offline instance as online, and its heartbeats would stall if the remote held that.
+func (r takeoverRegistry) registerOwn(ctx context.Context, key naming.Key, listed *naming.Instance) error {
 	own := r.takeover.bridge.Registered(key, listed)
 	if len(own) == 0 {
-		return false, nil
+		return nil
 	}
 	in := withHeartbeats(own[0])
 	in.ID, in.Cluster = listed.ID, listed.Cluster
-	_, err = r.Do(ctx, key, naming.Register{Instance: in})
-	return in.Enabled, err
+	_, err := r.Do(ctx, key, naming.Register{Instance: in})
+	return err
 }
 
 // Connections wraps the connections of 2.x clients.
