@@ -72,10 +72,7 @@ func (r *Store) pingLeader() {
 			case <-time.After(r.pingTimeout()):
 			}
 		}
-		if at := responded.Load(); at != nil && at != r.lastContact.Load() && r.hearsLeader() {
-			r.lastContact.Store(at)
-			r.missedPings.Store(0)
-		}
+		r.noteContact(responded.Load()) // its heartbeats may have begun since
 		select {
 		case <-t.C:
 			r.missedPings.Add(1)
@@ -94,9 +91,18 @@ func (r *Store) startPing(leader Server, responded *atomic.Pointer[time.Time]) <
 		defer close(done)
 		if r.pingWithin(r.ctx, r.opt.Timeout, leader) == nil {
 			responded.Store(new(time.Now()))
+			r.noteContact(responded.Load())
 		}
 	})
 	return done
+}
+
+// noteContact records the time of the leader's latest response, which may be nil.
+func (r *Store) noteContact(at *time.Time) {
+	if at != nil && at != r.lastContact.Load() && r.hearsLeader() {
+		r.lastContact.Store(at)
+		r.missedPings.Store(0)
+	}
 }
 
 // hearsLeader reports whether this node receives heartbeats, or leads and gets a quorum's responses. A
