@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"nactor/internal/migrate/machine"
@@ -60,8 +61,11 @@ func (r *rollback) rule(ctx context.Context) firewall.Rule {
 		members[i] = ip.Unmap().WithZone("")
 	}
 	slices.SortFunc(members, netip.Addr.Compare)
+	// Java's nodes do not query each other for lists, but a 1.x client or a proxy on their machines does.
+	get := "GET " + strings.TrimSuffix(r.Config.ContextPath, "/")
+	lists := []string{get + "/v1/ns/instance/list", get + "/v2/ns/instance/list"} // the command itself uses v3's
 	rule := firewall.Rule{Name: r.ruleName(), Ports: []firewall.Port{
-		{Number: r.Config.Port, Except: slices.Compact(members)},
+		{Number: r.Config.Port, Except: slices.Compact(members), Requests: lists},
 		{Number: r.Config.GRPCPort(), Except: []netip.Addr{ownSource}},
 	}}
 	if bound, err := netip.ParseAddr(r.Config.BindAddress); err == nil && bound.IsLoopback() {

@@ -19,8 +19,7 @@ func (r *rollback) printCost(ctx context.Context) {
 	fmt.Fprintf(r.Out, "Returning %s, in %s, to Java. All of %v switch together.\n", r.Config.Self(), r.Home, r.members())
 	if r.Firewall {
 		fmt.Fprintf(r.Out, "A firewall rule keeps clients out until Java has all instances, which takes a minute or two. Deploy nothing,\n"+
-			"and do not interrupt the command: it keeps the instances registered until their clients are back.\n"+
-			"The rule does not hold back HTTP from the members' own machines, as of 1.x clients or a proxy there.\n")
+			"and do not interrupt the command: it keeps the instances registered until their clients are back.\n")
 		return
 	}
 	fmt.Fprint(r.Out, "No server responds until Java has started, which takes a minute or two. For about a minute after that, lists can be\n"+

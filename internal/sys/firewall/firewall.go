@@ -26,6 +26,8 @@ type Rule struct {
 type Port struct {
 	Number int
 	Except []netip.Addr
+	// Requests are closed to those too. Each is the start of a TCP segment, such as of an HTTP request line.
+	Requests []string
 }
 
 // Tool is the program that changes the firewall.
@@ -39,7 +41,7 @@ const (
 
 // Find returns a tool with which this user can add a rule. It tries one that matches no packet.
 func Find(name string) (Tool, error) {
-	trial := Rule{Name: name + "_try", Ports: []Port{{Number: 0}}}
+	trial := Rule{Name: name + "_try", Ports: []Port{{Number: 0, Requests: []string{"GET"}}}}
 	var errs []error
 	for _, t := range []Tool{NFT, IPTables} {
 		err := t.Add(trial)
@@ -112,7 +114,11 @@ func (t Tool) AddLine(r Rule) string {
 	var lines []string
 	for _, f := range families() {
 		program := sudo + locate(f.program) + " -w "
-		lines = append(lines, program+strings.Join(iptablesCommands(r, f), " && "+program)) // the first fails if the chain exists
+		commands := iptablesCommands(r, f)
+		for i, command := range commands {
+			commands[i] = program + strings.ReplaceAll(command, "|", `\|`)
+		}
+		lines = append(lines, strings.Join(commands, " && ")) // the first fails if the chain exists
 	}
 	return strings.Join(lines, "; ")
 }
@@ -159,6 +165,11 @@ func nftScript(r Rule) string {
 	}
 	for _, p := range r.Ports {
 		rule := fmt.Sprintf("add rule %s clients %stcp dport %d ", table, match("daddr", r.Host), p.Number)
+		for _, request := range p.Requests {
+			for _, words := range []int{5, 8} { // the header without and with timestamps
+				lines = append(lines, rule+nftPayload(words, request)+"reject with tcp reset")
+			}
+		}
 		for _, ip := range p.Except {
 			if !r.Host.IsValid() || r.Host.Is4() == ip.Is4() {
 				lines = append(lines, rule+match("saddr", ip)+"accept") // other tables still apply
@@ -167,6 +178,17 @@ func nftScript(r Rule) string {
 		lines = append(lines, rule+"reject with tcp reset")
 	}
 	return strings.Join(lines, "; ")
+}
+
+// nftPayload matches a prefix after a TCP header of some 32-bit words. Old kernels cannot find the payload themselves.
+func nftPayload(words int, prefix string) string {
+	const maxBytes = 16
+	match, offset := fmt.Sprintf("tcp doff %d ", words), 32*words
+	for chunk := range slices.Chunk([]byte(prefix), maxBytes) {
+		match += fmt.Sprintf("@th,%d,%d 0x%x ", offset, 8*len(chunk), chunk)
+		offset += 8 * len(chunk)
+	}
+	return match
 }
 
 // family is a version of IP, with its iptables.
@@ -191,6 +213,11 @@ func iptablesCommands(r Rule, f family) []string {
 			rule += fmt.Sprintf("-d %s ", r.Host)
 		} else if r.Host.IsValid() {
 			continue
+		}
+		for _, request := range p.Requests {
+			const maxHeaders = 100 // of IP and TCP
+			commands = append(commands, fmt.Sprintf("%s-m string --algo bm --to %d --hex-string |%x| -j REJECT --reject-with tcp-reset",
+				rule, maxHeaders+len(request), request))
 		}
 		for _, ip := range p.Except {
 			if f.has(ip) {

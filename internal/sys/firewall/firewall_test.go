@@ -2,9 +2,13 @@ package firewall
 
 import (
 	"errors"
+	"io"
 	"net"
+	"net/http"
 	"net/netip"
+	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -27,8 +31,11 @@ func TestRule(t *testing.T) {
 		l, err := net.Listen("tcp", port)
 		must(err)
 		defer l.Close()
+		go http.Serve(l, http.NotFoundHandler())
 	}
-	rule := Rule{Name: "nactor_test", Ports: []Port{{8848, []netip.Addr{netip.MustParseAddr("127.0.0.2"), netip.IPv6Loopback()}}, {Number: 9848}}}
+	members := []netip.Addr{netip.MustParseAddr("127.0.0.1"), netip.MustParseAddr("127.0.0.2"), netip.IPv6Loopback()}
+	rule := Rule{Name: "nactor_test", Ports: []Port{{8848, members, []string{"GET /nacos/v1/ns/instance/list"}}, {Number: 9848}}}
+	client := http.Client{Transport: &http.Transport{}, Timeout: proctest.Timeout} // it reuses its connections
 	for _, tool := range []Tool{NFT, IPTables} {
 		check := func(inEffect bool) {
 			t.Helper()
@@ -47,9 +54,25 @@ func TestRule(t *testing.T) {
 					t.Errorf("%s: from %s to %s: got %v, want it refused: %t", tool, c.from, c.to, err, want)
 				}
 			}
+			for _, host := range []string{"127.0.0.1", "[::1]"} {
+				for _, path := range []string{"/nacos/v1/ns/instance/lisp", "/nacos/v1/ns/instance/list?a"} {
+					response, err := client.Get("http://" + host + ":8848" + path)
+					if err == nil {
+						_, _ = io.Copy(io.Discard, response.Body)
+						response.Body.Close()
+					}
+					if want := inEffect && strings.HasSuffix(path, "list?a"); errors.Is(err, syscall.ECONNRESET) != want || (err != nil) != want {
+						t.Errorf("%s: %s at %s: got %v, want it reset: %t", tool, path, host, err, want)
+					}
+				}
+			}
 		}
 		must(errors.Join(tool.Add(rule), tool.Add(rule)))
 		check(true)
+		must(os.WriteFile("/proc/sys/net/ipv4/tcp_timestamps", []byte("0"), 0)) // of this test's network
+		client.CloseIdleConnections()
+		check(true)
+		must(os.WriteFile("/proc/sys/net/ipv4/tcp_timestamps", []byte("1"), 0))
 		must(errors.Join(tool.Remove(rule.Name), tool.Remove(rule.Name)))
 		check(false)
 
