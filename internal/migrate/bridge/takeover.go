@@ -23,6 +23,7 @@ type takeover struct {
 	// frozen is set once the remote has stopped its pushes, in order to send its clients away. Its lists
 	// are then no longer updated.
 	frozen atomic.Bool
+	beats  beatForwarder
 
 	ephemeral, persistent registrations
 	// unreadable is why the ephemeral ones have never been read, or nil.
@@ -64,22 +65,6 @@ func (b *Bridge) Registered(key naming.Key, in *naming.Instance) []*naming.Insta
 	default:
 		return t.persistent.of(key, in)
 	}
-}
-
-// forwardTimeout is shorter than any SDK's wait for a heartbeat.
-const forwardTimeout = time.Second
-
-// ForwardBeat sends the heartbeat of a mirrored instance to the remote, and reports whether the instance
-// stays there. It does until the remote's lists freeze, so that its last change there is known by then.
-func (b *Bridge) ForwardBeat(ctx context.Context, key naming.Key, mirrored *naming.Instance) bool {
-	t, s := b.takeover.Load(), b.current()
-	if t == nil || t.frozen.Load() || s == nil || !s.connected() {
-		return false
-	}
-	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
-	defer cancel()
-	known, err := s.server.Beat(ctx, key, mirrored)
-	return known || err != nil // the remote may be slow, or reject heartbeats in order to move their connections
 }
 
 // runTakeovers runs the tasks of each takeover, until ctx is done.
@@ -124,12 +109,14 @@ func (b *Bridge) withRemote(ctx context.Context, t *takeover, task func(context.
 }
 
 func (b *Bridge) watchPushes(ctx context.Context, t *takeover, server *nacos.Server) {
+	defer t.beats.remote.Store(nil)
 	for {
 		switches, err := server.API.Switches(ctx)
 		if err != nil {
 			return
 		}
 		t.frozen.Store(!switches.PushEnabled)
+		t.beats.remote.Store(server)
 		if wake.Sleep(ctx, pollInterval) != nil {
 			return
 		}
