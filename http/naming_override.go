@@ -46,7 +46,10 @@ func (s *Server) cannotKeep() string {
 		return "a drain cannot be kept in 1.x mode"
 	}
 	for _, m := range s.members() {
-		if m.DropsDrains {
+		switch {
+		case m.DropsDrains && m.Release == "":
+			return fmt.Sprintf("a drain cannot be kept until %s is started or removed, because it may run an older release", m.Address())
+		case m.DropsDrains:
 			return fmt.Sprintf("a drain cannot be kept while %s runs an older release", m.Address())
 		}
 	}

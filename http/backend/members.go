@@ -89,6 +89,7 @@ func (b *Members) Members() []http.Member {
 		}
 		m := memberAt(addr, nodestate.Down)
 		removed := dir.Removals.All().HasAddress(addr) && !dir.Java.Reused(addr)
+		m.DropsDrains = b.hasVoterAt(addr)
 		m.Removed = removed && !b.hasVoterAt(addr) // a successor may be down too
 		if !replaced || !removed {
 			add(m)
@@ -96,7 +97,9 @@ func (b *Members) Members() []http.Member {
 	}
 	for _, v := range dir.Raft.Peers() {
 		if ms.Find(v.ID) == nil && !dir.Removals.Has(v.ID) {
-			add(memberAt(dir.List.HTTPAddr(v.Addr), nodestate.Down))
+			m := memberAt(dir.List.HTTPAddr(v.Addr), nodestate.Down)
+			m.DropsDrains = true
+			add(m)
 		}
 	}
 	return out
