@@ -329,6 +329,10 @@ func TestTakeoverForwardsHeartbeatsAndDeregistrations(t *testing.T) {
 	s.registerRemote(1)
 	var beats, deregistrations atomic.Int32
 	s.remote.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		if strings.HasSuffix(r.URL.Path, "/operator/switches") {
+			fmt.Fprint(w, `{"pushEnabled": true}`)
+			return true
+		}
 		count := map[string]*atomic.Int32{"PUT /nacos/v1/ns/instance/beat": &beats, "DELETE /nacos/v1/ns/instance": &deregistrations}[r.Method+" "+r.URL.Path]
 		if count == nil || r.FormValue("ip") != app(1).IP {
 			return false
