@@ -115,6 +115,14 @@ func TestFirstHeartbeatRepeatsTheKnownRegistration(t *testing.T) {
 	o, r := takeoverOf(&fakeBridge{id: "bridge", own: []*naming.Instance{instance(2)}}, instance(5))
 	o.HTTP(r).Do(t.Context(), key, naming.Beat{Addr: instance(1).Addr()})
 	r.expect(t, "override 5", "await peers", "register 2", "naming.Deregister", "naming.Beat")
+
+	offline := instance(1)
+	offline.Enabled = false
+	o, r = takeoverOf(&fakeBridge{id: "bridge", own: []*naming.Instance{offline}}, offline)
+	if result, _ := o.HTTP(r).Do(t.Context(), key, naming.Beat{Addr: offline.Addr()}); !result.Known {
+		t.Error("the SDK is made to register, which brings the instance online")
+	}
+	r.expect(t, "register 1", "naming.Deregister", "naming.Beat")
 }
 
 func TestEachTakeoverGuessesOnce(t *testing.T) {
