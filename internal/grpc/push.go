@@ -86,7 +86,8 @@ func newClient(s *Server, t *transport, id identity) *client {
 	c.connection = s.cfg.Connections.Connect(naming.ConnectionInfo{
 		ID: t.id, Addr: t.remote, Declared: id.declared(), Agent: id.version, App: id.app, Changed: c.serviceChanged,
 		Reset: func() { c.reset("", "") }, Idle: func() time.Duration { return t.idle(time.Now()) },
-		SlowRedo: strings.HasPrefix(id.version, pythonSDK+"Client:v3."), // its redo timer has a period of 30 s
+		SlowRedo:  strings.HasPrefix(id.version, pythonSDK+"Client:v3."), // its redo timer has a period of 30 s
+		StaleRedo: strings.HasPrefix(id.version, javaSDK),
 	})
 	return c
 }

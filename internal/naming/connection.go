@@ -93,6 +93,8 @@ type ConnectionInfo struct {
 	Idle func() time.Duration
 	// SlowRedo says that the SDK may take until [ConnectionGrace] after a reconnect to register again.
 	SlowRedo bool
+	// StaleRedo says that the SDK may then send values which its application has changed since. It needs Reset.
+	StaleRedo bool
 }
 
 // Connection is a connected client. Its methods are safe for concurrent use.

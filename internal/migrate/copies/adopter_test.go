@@ -40,6 +40,10 @@ func (r *recorder) Publish(context.Context, naming.Key, []*naming.Instance) erro
 	return nil
 }
 
+func (r *recorder) Withdraw(context.Context, naming.Key, *naming.Addr) error { return nil }
+
+func (r *recorder) Subscribe(naming.Key, string) {}
+
 func (r *recorder) Do(_ context.Context, _ naming.Key, cmd naming.Command) (naming.Result, error) {
 	text := fmt.Sprintf("%T", cmd)
 	switch c := cmd.(type) {

@@ -2,6 +2,7 @@ package copies
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -182,19 +183,64 @@ type takeoverConnections struct {
 }
 
 func (c takeoverConnections) Connect(info naming.ConnectionInfo) naming.Connection {
-	return takeoverConnection{c.next.Connect(info), c.takeover}
+	conn := takeoverConnection{Connection: c.next.Connect(info), takeover: c.takeover}
+	if info.StaleRedo {
+		conn.redo = newRedoGuard(info.Reset)
+	}
+	return conn
 }
 
 type takeoverConnection struct {
 	naming.Connection
 	takeover *Takeover
+	redo     *redoGuard // may be nil
 }
 
 func (c takeoverConnection) Publish(ctx context.Context, key naming.Key, instances []*naming.Instance) error {
-	return c.takeover.adopt(ctx, key, instances, func() error { return c.Connection.Publish(ctx, key, instances) })
+	err := c.takeover.adopt(ctx, key, instances, func() error {
+		// Only here, because a change can overtake a redo that waits for its overrides.
+		if !c.redo.admit(key, instances, func() []*naming.Instance { return c.takeover.earlier(key, instances) }) {
+			return errStaleRedo
+		}
+		return c.Connection.Publish(ctx, key, instances)
+	})
+	if errors.Is(err, errStaleRedo) {
+		return nil
+	}
+	if err != nil {
+		c.redo.forget(key)
+	}
+	return err
+}
+
+var errStaleRedo = errors.New("stale redo")
+
+// earlier returns what applications have registered at the addresses of instances, there or here, if
+// their service is taken over.
+func (o *Takeover) earlier(key naming.Key, at []*naming.Instance) (found []*naming.Instance) {
+	if o.bridge.TakingOver(key) == "" {
+		return nil
+	}
+	v := o.cfg.Reader.View(key)
+	for _, in := range at {
+		found = append(found, o.bridge.Registered(key, in)...)
+		if v == nil {
+			continue
+		}
+		for _, listed := range naming.AtHost(v.Instances, in.IP, in.Port) {
+			found = append(found, listed.Base())
+		}
+	}
+	return found
+}
+
+func (c takeoverConnection) Subscribe(key naming.Key, clusters string) {
+	c.redo.postpone()
+	c.Connection.Subscribe(key, clusters)
 }
 
 func (c takeoverConnection) Withdraw(ctx context.Context, key naming.Key, named *naming.Addr) error {
+	c.redo.forget(key)
 	if named != nil && c.takeover.bridge.TakingOver(key) != "" {
 		defer c.takeover.unmirror(ctx, target{key, *named})
 	}
