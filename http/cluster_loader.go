@@ -184,8 +184,12 @@ func (r *request) redirect() string {
 // elsewhere until count are left.
 func (r *request) reloadClients() error {
 	count, to, at := r.springInt("count"), r.redirect(), r.stringOr("address", "")
+	closeHTTP := r.springBool("closeHttp", false)
 	if r.err != nil {
 		return r.err
+	}
+	if closeHTTP && at != "" {
+		return errdefs.Invalid("closeHttp applies only to the node that gets the request: leave out address")
 	}
 	r.note(audit.New("clients.reload").WithInt("count", count).WithOptional("redirectAddress", to).WithOptional("address", at))
 	if count >= 0 { // Nacos ignores a negative count
@@ -194,6 +198,12 @@ func (r *request) reloadClients() error {
 		if err := r.s.cfg.Loader.Shrink(ctx, cmp.Or(at, r.s.cfg.Members.Self().Address()), count, to); err != nil {
 			return err
 		}
+	}
+	if closeHTTP {
+		for _, c := range r.s.conns.all() {
+			c.retire()
+		}
+		r.s.ReleaseLongPolls()
 	}
 	r.text("success")
 	return nil

@@ -1,14 +1,19 @@
 package http
 
 import (
+	"bufio"
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"net/netip"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/valyala/fasthttp"
 
 	"nactor/internal/errdefs"
 )
@@ -71,6 +76,7 @@ func TestLoader(t *testing.T) {
 		{"reloadCurrent?count=0&redirectAddress=10.0.0.2:8848", 200, "success", `shrink 10.0.0.1:8848 to 0, to "10.0.0.2:8848"`},
 		{"reloadCurrent?count=0&redirectAddress=203.0.113.9:8848", 400, "…redirectAddress 203.0.113.9:8848 is not a node of this cluster", ""},
 		{"reloadClient?connectionId=c1&redirectAddress=10.0.0.2", 400, "…redirectAddress", ""},
+		{"reloadCurrent?count=0&closeHttp=true&address=10.0.0.2:8848", 400, "…leave out address", ""},
 		{"reloadCurrent?count=-1", 200, "success", ""},
 		{"reloadCurrent", 500, "…'count' is not present", ""},
 		{"reloadCurrent?count=x", 500, "…NumberFormatException", ""},
@@ -131,4 +137,38 @@ func TestPlanMoves(t *testing.T) {
 			t.Errorf("%v: got %s, want %s", tt.counts, got, tt.want)
 		}
 	}
+}
+
+func TestReloadClosesHTTPConnections(t *testing.T) {
+	r := start(t, func(cfg *Config) { cfg.Loader = newFakeLoader() })
+	open := func(request string) *bufio.Reader {
+		c, err := r.ln.Dial()
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { c.Close() })
+		c.SetReadDeadline(time.Now().Add(20 * time.Second))
+		io.WriteString(c, request)
+		return bufio.NewReader(c)
+	}
+	var response fasthttp.Response
+	idle := open(livenessRequest)
+	if err := response.Read(idle); err != nil {
+		t.Fatal(err)
+	}
+	const body = "Listening-Configs=a%02g%02%01"
+	waiting := open(fmt.Sprintf("POST /nacos/v1/cs/configs/listener HTTP/1.1\r\nHost: node\r\n%s: 30000\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n%s",
+		longPollHeader, len(body), body))
+	eventually(t, "the long poll is waiting", func() bool { return r.server.cfg.Configs.ListenCount() > 0 })
+
+	if a := r.send("GET", "/v2/core/loader/reloadCurrent?count=0&closeHttp=true", ""); a.code != 200 {
+		t.Fatal(a)
+	}
+	if err := response.Read(waiting); err != nil || response.StatusCode() != 200 || !response.ConnectionClose() {
+		t.Errorf("the long poll got %v, %v", &response, err)
+	}
+	if _, err := idle.ReadByte(); !errors.Is(err, io.EOF) {
+		t.Errorf("the idle connection is open: %v", err)
+	}
+	r.expectStatus(t, "a new connection", 200, livenessRequest, livenessRequest)
 }

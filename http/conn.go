@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"nactor/internal/admission"
 	"nactor/internal/events"
@@ -23,6 +24,8 @@ type clientConn struct {
 	turn     admission.Conn
 	holding  *admission.Holding
 	listened int // the most configs in one of its long polls
+
+	idle, retired atomic.Bool // see [clientConn.retire]
 
 	// origin is the context of the last write. Heartbeats share it, which saves them an allocation.
 	origin *events.OriginContext
@@ -86,6 +89,25 @@ func (c *clientConn) Read(b []byte) (n int, err error) {
 
 // maxIdleMirror is how much memory an idle connection keeps for [clientConn.buffered].
 const maxIdleMirror = 2 << 10
+
+// enter records fasthttp's state of the connection.
+func (c *clientConn) enter(state fasthttp.ConnState) {
+	c.idle.Store(state == fasthttp.StateIdle)
+	if state == fasthttp.StateIdle {
+		c.bufferedServed = true
+		if c.retired.Load() {
+			c.retire()
+		}
+	}
+}
+
+// retire closes the connection once it has no request. Any goroutine may call it.
+func (c *clientConn) retire() {
+	c.retired.Store(true)
+	if c.idle.Load() {
+		c.pacedConn.Close() // its read fails, and fasthttp does the rest
+	}
+}
 
 // Close implements [net.Conn].
 func (c *clientConn) Close() error {

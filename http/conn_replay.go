@@ -41,8 +41,8 @@ func (s *Server) enableRepairs(server *fasthttp.Server) {
 	second.HeaderReceived, second.ErrorHandler = server.HeaderReceived, server.ErrorHandler
 	second.ReadBufferSize, second.DisableKeepalive = server.ReadBufferSize, true
 	server.ConnState = func(conn net.Conn, state fasthttp.ConnState) {
-		if c, ok := conn.(*clientConn); ok && state == fasthttp.StateIdle {
-			c.bufferedServed = true
+		if c, ok := conn.(*clientConn); ok {
+			c.enter(state)
 		}
 	}
 	server.ErrorHandler = func(ctx *fasthttp.RequestCtx, err error) {

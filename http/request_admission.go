@@ -50,7 +50,7 @@ func (r *request) endTurn() {
 		_ = r.awaitTurn() // it has its response
 	}
 	r.seat.Leave()
-	if c, ok := r.Conn().(*clientConn); ok && c.holding.Transient() {
+	if c, ok := r.Conn().(*clientConn); ok && (c.holding.Transient() || c.retired.Load()) {
 		r.SetConnectionClose()
 	}
 }

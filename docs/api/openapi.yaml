@@ -4890,6 +4890,7 @@ paths:
         in: query
         description: Address of another node, to redirect its clients instead.
         schema: {type: string}
+      - {name: closeHttp, in: query, description: Also closes this node's HTTP connections after their current requests., schema: {type: boolean, default: false}}
       - name: redirectAddress
         in: query
         description: HTTP `ip:port` of the target node in this cluster. If omitted, clients pick any node that they know.
@@ -7872,6 +7873,7 @@ paths:
       parameters:
       - {name: count, in: query, description: Number of clients to keep., required: true, schema: {type: integer}, example: 100}
       - {name: address, in: query, description: 'Address of another node, to redirect its clients instead.', schema: {type: string}}
+      - {name: closeHttp, in: query, description: Also closes this node's HTTP connections after their current requests., schema: {type: boolean, default: false}}
       - {name: redirectAddress, in: query, description: 'HTTP `ip:port` of the target node in this cluster. If omitted, clients pick any node that they know.', schema: {type: string}, example: '10.0.0.2:8848'}
       responses:
         '200': {$ref: '#/components/responses/DoneV2'}
