@@ -59,15 +59,17 @@ nactor() {
 
 # request reads objects {host, method, path, query, body}, and prints an object {status, md5, body} for each.
 request() {
+    curl_config | kube exec -i "$via" -c nactor -- sh -c 'c=$(cat); [ -z "$c" ] || printf "%s\n" "$c" | curl -K - || [ $? != 127 ]' |
+        jq -Rsc 'split("@nactor-end@\n")[:-1][] | split("\n@nactor-status@") as [$body, $tail] |
+            {status: ($tail[:3] | tonumber), md5: $tail[4:], body: ($body | fromjson? // $body)}'
+}
+curl_config() {
     TOKEN=$token jq -r 'def form: to_entries | map("\(.key)=\(.value | if type == "string" then . else tojson end | @uri)") | join("&");
         "next", "silent", "globoff", "noproxy *", "max-time \(.timeout // 60)", "request \(.method // "GET")", "header \"accessToken: \(env.TOKEN)\"",
         "url \"http://\(.host // "localhost"):8848/nacos\(.path)?\(.query // {} | form)\"",
         (.parallel // empty | "parallel"), (.form // empty | "data \(form | tojson)"),
         (.body // empty | "header \"Content-Type: application/json\"", "data \(tojson | tojson)"),
-        "write-out \"\\n@nactor-status@%{http_code} %header{content-md5}@nactor-end@\\n\""' | sed 1d |
-        kube exec -i "$via" -c nactor -- sh -c 'c=$(cat); [ -z "$c" ] || printf "%s\n" "$c" | curl -K - || [ $? != 127 ]' |
-        jq -Rsc 'split("@nactor-end@\n")[:-1][] | split("\n@nactor-status@") as [$body, $tail] |
-            {status: ($tail[:3] | tonumber), md5: $tail[4:], body: ($body | fromjson? // $body)}'
+        "write-out \"\\n@nactor-status@%{http_code} %header{content-md5}@nactor-end@\\n\""' | sed 1d
 }
 
 # fetch is like request, but prints the bodies, and fails if a request does.
@@ -368,11 +370,12 @@ check() {
     ip=$(nacos_ips | sed -n 1p) && ours=$(protection localhost) && theirs=$(protection "$ip")
     [ "$theirs" != unknown ] || die "Nactor's pods cannot reach Nacos at http://$ip:8848/nacos"
     [ "$ours" = "$theirs" ] || die "Nacos requires a login for $theirs, and Nactor for $ours: make Nactor's the same, with auth or extraEnv in its chart (docs/authentication.md)"
+    [ "${SKIP_PORT_9849:-}" = true ] || check_port_9849
     if [ "$theirs" != nothing ]; then
         ours=$(login_type localhost "$via" nactor) && theirs=$(login_type "$ip" "$nacos-0" "$(container)")
         [ "$ours" = "$theirs" ] || die "Nacos checks passwords with $theirs, and Nactor with $ours: make Nactor's the same, with extraEnv in its chart (docs/authentication.md)"
     fi
-    [[ $(nactor bridge start --help) = *--take-over* ]] || die "Nactor's image is older than this script: install one of the same version"
+    check_image
     log_in "$ip"
     nactor bridge status >/dev/null 2>&1 ||
         die "Nactor rejects Nacos's token of $user. It needs Nacos's token key, and $user must be an administrator of both. $PUBLIC_KEY"
@@ -399,6 +402,14 @@ check() {
     ip=$(nacos_pods | jq -r --argjson state "$state" '.[0].spec | select(.subdomain | IN($state.services[] | select(.spec.clusterIP != "None").metadata.name)) | "\(.hostname).\(.subdomain)"')
     [ -z "$ip" ] || [ "${DROP_POD_NAMES:-}" = true ] ||
         die "${ip#*.} is not headless, so the switch would end names such as $ip. Once all applications use ${ip#*.}, set DROP_POD_NAMES=true. Nothing was changed"
+}
+check_image() { [[ $(nactor bridge --help) = *hand-over* ]] || die "Nactor's image is older than this script: install one of the same version"; }
+check_port_9849() {
+    # shellcheck disable=SC2046
+    kube exec "$via" -c nactor -- sh -c 'for ip; do
+        [ "$(curl -gs -m 5 --noproxy "*" -o /dev/null -w "%{num_connects}" "http://$ip:9849")" != 0 ] || exit; done' - $(nacos_ips) 2>/dev/null ||
+        die "Nactor's pods cannot connect to Nacos's port 9849, without which the switch would undo what applications change meanwhile.
+Allow those connections, or set SKIP_PORT_9849=true. Nothing was changed"
 }
 kinds() { if shares_database; then echo switches,services; else echo namespaces,users,permissions,switches,services; fi; }
 
@@ -453,7 +464,7 @@ clients() {
         select(.labels.module == $of and (.version // "" | startswith("Nactor") | not)) |
         {$host, path: "/v2/core/loader/reloadClient", query: {connectionId}, parallel: true}'
 }
-send_away() { # MODULE [COMMAND...], which follows each round
+send_away() { # MODULE
     local left attempts=5
     while left=$(clients "$1") || return; [ -n "$left" ]; do
         if [ $((attempts--)) = 0 ]; then
@@ -462,30 +473,47 @@ send_away() { # MODULE [COMMAND...], which follows each round
         fi
         request <<<"$left" >/dev/null 2>&1 || true # the responses are interleaved
         sleep 1
-        "${@:2}"
     done
 }
 
-# in_nacos_pods SCRIPT runs that in all at once.
+# Without pushes, Nacos's lists keep the instances of the clients that leave. But consumers then miss
+# deregistrations until they have moved, so a shell in the pod stands by to send them away at once.
+freeze() { # ADVICE
+    local requests
+    requests=$(clients naming | curl_config) || true
+    # shellcheck disable=SC2086
+    printf '%s\n' "$token" "$requests" | kube exec -i "$via" -c nactor -- sh -c 'read -r t; c=$(cat); n=300
+        for host; do until echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --noproxy "*" "http://$host:8848/nacos/v1/ns/operator/switches" |
+            grep -q "\"pushEnabled\":false"; do [ $((n -= 1)) -gt 0 ] && sleep 0.1 || exit; done; done
+        printf "%s\n" "$c" | curl -K -' - $hosts >/dev/null 2>&1 &
+    await 60 "Nacos to stop its pushes$1" set_switch pushEnabled false false
+    wait $! || true # send_away follows
+    sleep 1
+}
+
+# in_nacos_pods SCRIPT FILTER... runs that in all at once, each with a filter of its output.
 in_nacos_pods() {
     local pod container
     container=$(container)
-    for pod in $(ready_pods "$nacos" | jq -r .metadata.name); do kube exec "$pod" -c "$container" -- sh -c "$1" 2>/dev/null & done | cat
+    for pod in $(ready_pods "$nacos" | jq -r .metadata.name); do kube exec "$pod" -c "$container" -- sh -c "$1" 2>/dev/null | "${@:2}" & done | cat
 }
 
 # A frozen list keeps an instance that deregisters, and only Nacos's log shows that. The client's address identifies it.
 NAMING_LOG=/home/nacos/logs/naming-server.log
-mark_log() {
-    from_each_nacos /v1/ns/operator/switches | jq -se 'all(.body.pushEnabled)' >/dev/null || return 0 # an earlier run has marked it
-    in_nacos_pods "wc -c <$NAMING_LOG >$NAMING_LOG.mark"
-    sleep 0.5 # for the pushes of what precedes the mark
+mark_log() { in_nacos_pods "wc -c <$NAMING_LOG >$NAMING_LOG.mark" cat; }
+follow_log() { in_nacos_pods "timeout 300 tail -c +\$(cat $NAMING_LOG.mark) -F $NAMING_LOG" "$@"; } # FILTER...
+
+# copy_deregistrations EPHEMERAL goes on until Nacos's pods end.
+copy_deregistrations() {
+    { echo "$token" && follow_log deregistrations "$1"; } |
+        kube exec -i "$via" -c nactor -- sh -c 'read -r t; while read -r query; do
+            echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --retry 2 --noproxy "*" -X DELETE "http://localhost:8848/nacos/v1/ns/instance?$query"; done'
 }
-copy_deregistrations() { # EPHEMERAL
-    in_nacos_pods "tail -c +\$(cat $NAMING_LOG.mark) $NAMING_LOG | grep 'Client remove for service'" | sort -u |
-        jq -Rnc --slurpfile all <(echo "$1") "$JQ"'($all | INDEX(key | tojson)) as $all | [inputs |
-            capture("namespace=.(?<namespace>.*)., group=.(?<group>.*)., name=.(?<name>.*)., ephemeral=true, .*}, [0-9]+_(?<ip>.*)_[0-9]+$")] | unique[] |
-            key as $key | .ip as $ip | [$all[$key | tojson].listed[]? | select(.ip == $ip) | address] | unique | select(length == 1) |
-            {method: "DELETE", path: "/v1/ns/instance", query: ($key + .[0])}' | request >/dev/null
+deregistrations() {
+    jq -Rnr --unbuffered --slurpfile all <(echo "$1") "$JQ"'($all | INDEX(key | tojson)) as $all | inputs | select(contains("Client remove for service")) |
+        capture("namespace=.(?<namespace>.*)., group=.(?<group>.*)., name=.(?<name>.*)., ephemeral=true, .*}, [0-9]+_(?<ip>.*)_[0-9]+$") |
+        key as $key | .ip as $ip | [$all[$key | tojson].listed[]? | select(.ip == $ip) | address] | unique | select(length == 1) |
+        $key + .[0] | to_entries | map("\(.key)=\(.value | @uri)") | join("&")'
 }
 
 # refresh_lists EPHEMERAL updates the frozen lists of all other services. Only a deletion does that, which Nacos
@@ -508,11 +536,13 @@ empty_nacos() {
     sleep 1 # its lists and replicas lag
     sync_first=true await_copied 60 remote "$give_up"
     say "moving the last clients"
-    mark_log
-    # Without pushes, its lists keep the instances of the clients that leave.
-    await 60 "Nacos to stop its pushes$give_up" set_switch pushEnabled false false
-    await 60 "Nacos to send its clients away$give_up" send_away naming copy_deregistrations "$1" 3>&2
-    copy_deregistrations "$1"
+    if from_each_nacos /v1/ns/operator/switches | jq -se 'all(.body.pushEnabled)' >/dev/null; then # else an earlier run has marked it
+        mark_log
+        sleep 0.5 # for the pushes of what precedes the mark
+    fi
+    (exec >/dev/null 2>&1 && copy_deregistrations "$1") &
+    freeze "$give_up"
+    await 60 "Nacos to send its clients away$give_up" send_away naming 3>&2
     if [[ ! $(saved .version) =~ ^2\.[0-2]\. ]]; then # SDKs write persistent instances over gRPC
         await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
         sync_first=true await_copied 60 remote "$give_up"
@@ -701,24 +731,31 @@ warm_up() {
     jq -Rc '{host: ., method: ("POST", "DELETE"), path: "/v1/cs/configs", query: {dataId: "replace-nacos-probe", group: "NACTOR", content: "warm"}}' <<<"$ips" | fetch >/dev/null
 }
 
-has_restarted() {
-    kube get pod "$1" -o json | jq -e --arg old "$2" '.metadata.uid != $old and any(.status.conditions[]?; .type == "Ready" and .status == "True")' >/dev/null
-}
-
-# Connections outlast a change of selector. Nactor keeps the instances of the clients that it sends away for 30 s.
+# Connections outlast a change of selector, so a command in the pod ends them. It gets a line once the names
+# lead to Nacos, and then Nacos's log.
 move_clients() {
-    local ready pod uid
-    ready=$(ready_pods "$name" | jq -r .metadata.name)
-    for pod in $ready; do
-        echo '{"path": "/v2/core/loader/reloadCurrent", "query": {"count": 0}}' | via=$pod fetch >/dev/null
-    done
-    for pod in $(pods "$name" | jq -r '.items[].metadata.name'); do
-        uid=$(kube get pod "$pod" -o 'jsonpath={.metadata.uid}')
-        kube delete pod "$pod" --wait=false >/dev/null
-        grep -qxF "$pod" <<<"$ready" || continue # it may never be ready
-        await 600 "$pod to restart" has_restarted "$pod" "$uid"
-        repair_replicas 2>/dev/null || true # the last attempt counts
-    done
+    local status=0
+    : >"$tmp.ready"
+    mark_log
+    # shellcheck disable=SC2046,SC2094
+    kube exec -i "$via" -c nactor -- sh -c 'read -r t; NACTOR_TOKEN=$t exec target/nactor bridge hand-over "$@"' - $(nacos_ips | sed 's/$/:8848/') \
+        >"$tmp.ready" < <(hand_over_input) || status=$?
+    rm "$tmp.ready"
+    repair_replicas 2>/dev/null || true # the last attempt counts
+    [ $status = 0 ] || die "cannot move all clients to Nacos. Repair that, and run this command again"
+}
+hand_over_input() {
+    local unready
+    echo "$token"
+    until [ -s "$tmp.ready" ]; do [ -e "$tmp.ready" ] && kill -0 $$ 2>/dev/null || return 0; sleep 0.2; done
+    point nacos "$nacos"
+    say "moving the clients"
+    echo
+    exec 2>/dev/null
+    unready=$(pods "$name" | jq -r '.items[] | select(all(.status.conditions[]?; .type != "Ready" or .status != "True")) | .metadata.name') || true
+    # shellcheck disable=SC2086
+    [ -z "$unready" ] || kube delete pods $unready --wait=false >/dev/null || true # they may have connections, and not respond
+    follow_log grep --line-buffered -E 'Client remove|non-exist client'
 }
 
 # abandon goes back without a request to Nactor, like a restart of Nacos.
@@ -743,6 +780,7 @@ back() {
         return
     fi
     find_ready_pod ". To go back without its persistent instances and overrides, set ABANDON_NACTOR=true"
+    check_image
     log_in localhost
     if [ "$phase" = switching ] || [ "$phase" = nactor ]; then
         if [ "$(replicas "$nacos")" != 0 ] || ! is_gone; then die "Nacos has pods: stop them first, with the command switch"; fi
@@ -774,7 +812,6 @@ back() {
         ips=$(nacos_ips)
         keep_reloading
         check_health false
-        point nacos "$nacos"
         move_clients
         rm "$tmp.reload"
         check_health true
@@ -841,7 +878,7 @@ for program in kubectl helm jq openssl; do command -v $program >/dev/null || die
 namespace=${namespace:-default} nacos=$2 user=${NACTOR_USER:-nacos} dns_wait=${DNS_WAIT:-70}
 [[ $dns_wait =~ ^(0|[1-9][0-9]*)$ ]] || die "DNS_WAIT is not a number of seconds"
 chart=$(dirname "$0")/../helm/nactor token='' tmp=$(mktemp)
-trap 'rm -f "$tmp" "$tmp.reload"' EXIT
+trap 'rm -f "$tmp" "$tmp.reload" "$tmp.ready"' EXIT
 state=$(kube get configmap "$nacos-replaced" --ignore-not-found -o 'jsonpath={.data}')
 phase=$(saved '.phase // ""') release=$(saved '.release // ""') state=$(saved '.original // ""')
 [ "${RELEASE:-$release}" = "${release:-${RELEASE:-}}" ] || die "$nacos is being replaced by the release $release: unset RELEASE"

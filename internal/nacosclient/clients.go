@@ -27,6 +27,9 @@ const (
 	heartbeatClient  = "#true"
 )
 
+// SendsHeartbeats reports whether a client ID is that of an ephemeral instance without a connection.
+func SendsHeartbeats(clientID string) bool { return strings.HasSuffix(clientID, heartbeatClient) }
+
 func persistentClientID(addr naming.Addr) string {
 	return fmt.Sprintf("%s:%d%s", addr.IP, addr.Port, persistentClient)
 }
@@ -101,6 +104,40 @@ func (s *SyncAPI) Registered(ctx context.Context, selected func(id string) bool)
 			addr := naming.Addr{IP: in.IP, Port: in.Port, Cluster: cmp.Or(in.Cluster, in.ClusterName)}
 			all[p.key()][addr] = append(all[p.key()][addr], ids[i])
 		}
+		i++
+	}
+	return all, nil
+}
+
+// Publishers is like [SyncAPI.Registered] for all clients, but at one request for each service. Only Nactor
+// lists each instance of a batch there.
+func (c *Client) Publishers(ctx context.Context) (Registered, error) {
+	services, _, err := c.listServices(ctx)
+	if err != nil {
+		return nil, err
+	}
+	type publisher struct {
+		IP, Cluster, ClientID string
+		Port                  int
+	}
+	api := c.clients()
+	read := func(ctx context.Context, key naming.Key) (list []publisher, err error) {
+		query := url.Values{"namespaceId": {key.Namespace}, "groupName": {key.Group}, "serviceName": {key.Name}}
+		err = api.getJSON(ctx, api.path+"/service/publisher/list", query, &list)
+		return list, err
+	}
+	keys, all, i := keysOf(services), Registered{}, 0
+	for list, err := range inOrder(ctx, listConcurrency, slices.Values(keys), read) {
+		if err != nil {
+			return nil, err
+		}
+		addrs := map[naming.Addr][]string{}
+		for _, p := range list {
+			if addr := (naming.Addr{IP: p.IP, Port: p.Port, Cluster: p.Cluster}); !strings.HasSuffix(p.ClientID, persistentClient) {
+				addrs[addr] = append(addrs[addr], p.ClientID)
+			}
+		}
+		all[keys[i]] = addrs
 		i++
 	}
 	return all, nil

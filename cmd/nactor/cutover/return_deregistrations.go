@@ -97,15 +97,20 @@ func (l *namingLog) next() (all []deregistration) {
 			return all
 		}
 		l.offset += int64(len(line))
-		if strings.Contains(line, ownSource.String()) {
-			continue
-		}
-		if m := removalLine.FindStringSubmatch(line); m != nil {
-			all = append(all, deregistration{Client: m[4], Service: naming.Key{Namespace: m[1], Group: m[2], Name: m[3]}})
-		} else if m := unknownClientLine.FindStringSubmatch(line); m != nil {
-			all = append(all, deregistration{Client: m[1], Line: l.offset})
+		if d, found := parseDeregistration(line, l.offset); found && !strings.Contains(line, ownSource.String()) {
+			all = append(all, d)
 		}
 	}
+}
+
+func parseDeregistration(line string, position int64) (d deregistration, found bool) {
+	if m := removalLine.FindStringSubmatch(line); m != nil {
+		return deregistration{Client: m[4], Service: naming.Key{Namespace: m[1], Group: m[2], Name: m[3]}}, true
+	}
+	if m := unknownClientLine.FindStringSubmatch(line); m != nil {
+		return deregistration{Client: m[1], Line: position}, true
+	}
+	return d, false
 }
 
 // maxDeregistrations bounds a vote. The copies of later ones end by time.

@@ -1,0 +1,175 @@
+package migrate
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"nactor/cmd/nactor/cli"
+	"nactor/cmd/nactor/cutover"
+	api "nactor/internal/nacosclient"
+	"nactor/internal/nacosclient/admin"
+	"nactor/internal/naming"
+	"nactor/internal/nodestate"
+)
+
+func bridgeHandOverCommand() *cobra.Command {
+	var server cli.Target
+	c := &cobra.Command{
+		Use:   "hand-over NODE...",
+		Short: "Send all clients to the remote Nacos",
+		Long: `For a rollback behind a load balancer, with the addresses of all Nacos 2.x nodes. Once
+it prints "Ready", switch the load balancer and press Enter. It then ends all client
+connections, and deregisters each instance here as soon as its client has reached Nacos
+or stopped, so that its copy hides no change there. Further lines of standard input are
+read as Nacos's naming-server.log, which shows the clients that deregister on the way.`,
+		Example: "  nactor bridge hand-over 10.0.0.1:8848 10.0.0.2:8848 10.0.0.3:8848",
+		Args:    cobra.MinimumNArgs(1),
+		RunE: func(cmd *cobra.Command, addresses []string) error {
+			var remote []*admin.Client
+			for _, address := range addresses {
+				node := cli.NewClient(address)
+				defer node.Close()
+				remote = append(remote, node)
+			}
+			local := cli.NewClient(server.Address())
+			defer local.Close()
+			return handOver(cmd, local, remote)
+		},
+	}
+	server.AddFlag(c)
+	return c
+}
+
+// v1API is a version of Nacos with that API.
+const v1API = "2.0.0"
+
+func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client) error {
+	ctx := cmd.Context()
+	var mu sync.Mutex
+	warn := func(err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if err != nil {
+			fmt.Fprintf(cmd.ErrOrStderr(), "Warning: cannot %s\n", cli.Sanitize(err.Error()))
+		}
+	}
+	state, err := remote[0].State(ctx)
+	if err != nil {
+		return err
+	}
+	here := local.SyncAPI(v1API)
+	switches, err := here.Switches(ctx)
+	if err != nil {
+		return local.WithLoginHint(err)
+	}
+	for _, node := range remote {
+		warn(node.WarmUp(ctx))
+	}
+	left, err := cutover.BridgeHandover{
+		Local: func(ctx context.Context) (map[naming.Key][]*naming.Instance, error) { return ownInstances(ctx, local) },
+		Registered: func(ctx context.Context) (api.Registered, error) {
+			return registeredByApplications(ctx, remote, state.Version)
+		},
+		Expires:    switches.HealthCheckEnabled,
+		WriteLocal: here.WriteInstance,
+		WriteJava:  remote[0].SyncAPI(state.Version).WriteInstance,
+		SendAway:   func(ctx context.Context) error { return sendAway(ctx, local) },
+		Warn:       warn,
+		Input:      bufio.NewReader(cmd.InOrStdin()),
+		Ready:      func() { fmt.Fprintln(cmd.OutOrStdout(), "Ready. Send new connections to Nacos, and press Enter.") },
+	}.Run(ctx)
+	if err == nil {
+		err = sendAway(ctx, local) // again, because some may have come back
+	}
+	if err == nil {
+		fmt.Fprintf(cmd.OutOrStdout(), "The clients were sent away. %d instances were not seen at Nacos, and expire here.\n", left)
+	}
+	return err
+}
+
+// ownInstances implements [cutover.BridgeHandover.Local].
+func ownInstances(ctx context.Context, local *admin.Client) (map[naming.Key][]*naming.Instance, error) {
+	publishers, err := local.Publishers(ctx)
+	if err != nil {
+		return nil, local.WithLoginHint(err)
+	}
+	all := map[naming.Key][]*naming.Instance{}
+	for key, addrs := range publishers {
+		var listed []admin.Instance
+		for addr, clients := range addrs {
+			for _, id := range clients {
+				in := &naming.Instance{IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster, Ephemeral: true, Healthy: true}
+				if !api.SendsHeartbeats(id) {
+					if in.Client = (&naming.Client{ID: id}); !in.Client.IsMirror() {
+						all[key] = append(all[key], in)
+					}
+					continue
+				}
+				if listed == nil {
+					if listed, _, err = local.InstancesWithOverrides(ctx, key.Namespace, key.Grouped()); err != nil && !errors.Is(err, admin.ErrNoService) {
+						return nil, err
+					}
+				}
+				if setRegisteredValues(in, listed) {
+					all[key] = append(all[key], in)
+				}
+			}
+		}
+	}
+	return all, nil
+}
+
+// setRegisteredValues reports whether the instance is listed.
+func setRegisteredValues(in *naming.Instance, listed []admin.Instance) bool {
+	at := slices.IndexFunc(listed, func(l admin.Instance) bool { return l.Ephemeral && l.IP == in.IP && l.Port == in.Port })
+	if at < 0 {
+		return false
+	}
+	l := listed[at]
+	if own := l.Registered; own != nil {
+		l.Enabled, l.Weight, l.Metadata = *own.Enabled, *own.Weight, own.Metadata
+	}
+	in.Enabled, in.Weight, in.Metadata = l.Enabled, l.Weight, naming.MetadataOf(l.Metadata)
+	return true
+}
+
+// sendAway ends the client connections of all nodes that are up.
+func sendAway(ctx context.Context, local *admin.Client) error {
+	members, err := local.Members(ctx)
+	if err != nil {
+		return fmt.Errorf("list the nodes: %w", err)
+	}
+	for _, m := range members {
+		if m.State != nodestate.Up {
+			continue
+		}
+		node := cli.NewNodeClient(ctx, local.Address, m.Address)
+		if failed := node.SendClientsAway(ctx); failed != nil {
+			err = errors.Join(err, fmt.Errorf("send away the clients of %s: %w", m.Address, failed))
+		}
+		node.Close()
+	}
+	return err
+}
+
+// registeredByApplications leaves out the bridge's copies.
+func registeredByApplications(ctx context.Context, nodes []*admin.Client, version string) (api.Registered, error) {
+	applications := map[string]bool{}
+	for _, node := range nodes {
+		agents, err := node.ConnectionAgents(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for id, agent := range agents {
+			applications[id] = !strings.HasPrefix(agent, "Nactor")
+		}
+	}
+	return nodes[0].SyncAPI(version).Registered(ctx, func(id string) bool { return applications[id] || api.SendsHeartbeats(id) })
+}

@@ -1,0 +1,39 @@
+package migrate
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"nactor/cmd/nactor/cli"
+	"nactor/internal/nacosclient/admin"
+)
+
+func TestCopiesAreNotTakenForArrivedClients(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		ports := map[string]int{"application": 1, "127.0.0.1:2#true": 2, "bridge": 3, "just connected": 4}
+		switch r.URL.Path {
+		case "/nacos/v2/core/loader/current":
+			fmt.Fprint(w, `{"application":{"metaInfo":{"version":"Nacos-Java-Client:v2.2.3"}},"bridge":{"metaInfo":{"version":"Nactor-Bridge:v1"}}}`)
+		case "/nacos/v2/ns/client/list":
+			fmt.Fprint(w, `{"code":0,"data":["application","127.0.0.1:2#true","bridge","just connected"]}`)
+		default:
+			fmt.Fprintf(w, `{"code":0,"data":[{"serviceName":"s","registeredInstance":{"ip":"127.0.0.1","port":%d}}]}`, ports[r.FormValue("clientId")])
+		}
+	}))
+	defer s.Close()
+	node := cli.NewAnonymousClient(s.URL)
+	defer node.Close()
+	got, err := registeredByApplications(t.Context(), []*admin.Client{node}, "2.5.1")
+	if err != nil || got.Count() != 2 {
+		t.Fatalf("got %v, %v; want the two applications", got, err)
+	}
+	for _, addrs := range got {
+		for addr := range addrs {
+			if addr.Port > 2 {
+				t.Errorf("got %v; want the two applications", got)
+			}
+		}
+	}
+}
