@@ -139,7 +139,7 @@ func (c *client) addSubscription(key naming.Key, clusters string, user auth.Iden
 	}
 	sub.clusters, sub.user = clusters, user
 	now := time.Now()
-	sub.forceAt = now.Add(delay)
+	sub.forceAt, sub.settledAt = now.Add(delay), now.Add(c.server.cfg.PushWindow)
 	sub.hold.Delay(available, now, now, c.server.cfg.PushWindow) // losses count from the list in the response
 	c.schedule(sub)
 	c.mu.Unlock()
@@ -271,6 +271,9 @@ func (c *client) startPush(now time.Time) (startedPush, time.Duration) {
 	}
 	id := strconv.FormatUint(c.server.lastRequestID.Add(1), 10)
 	sub.dirty, sub.forceAt, sub.pendingID, sub.ackDeadline = false, time.Time{}, id, now.Add(ackTimeout)
+	if now.Before(sub.settledAt) { // this push may overtake the response, and the Java client keeps what it reads last
+		sub.forceAt = sub.settledAt
+	}
 	sub.sentAt = time.Now() // now may precede the change that this push delivers
 	c.queueOf(sub).update(sub)
 	c.acks[id] = sub

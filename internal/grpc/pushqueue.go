@@ -46,6 +46,7 @@ type subscription struct {
 	ackDeadline time.Time     // when that push times out
 	notBefore   time.Time     // earliest time of the next push
 	forceAt     time.Time     // when to push even without a change; zero if not scheduled
+	settledAt   time.Time     // by when the client has processed the response to its subscription
 	hold        pushhold.Hold // delays a list that has lost most of its instances
 	backoff     time.Duration // delay before a config change is notified again
 	lastRefTime int64         // last lastRefTime sent to the client, in ms

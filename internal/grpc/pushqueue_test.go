@@ -93,7 +93,7 @@ func TestPushWindow(t *testing.T) {
 	r := newRig(t, nil)
 	c, keys := subscriber(t, r, 1)
 	r.provide(keys[0], "a", true)
-	now := time.Now()
+	now := time.Now().Add(defaultPushWindow) // no later push is due for the subscription
 	c.serviceChanged(keys[0], 1)
 	if push, _ := c.nextPush(now); push == nil {
 		t.Fatal("the first change is not pushed at once")
@@ -222,8 +222,8 @@ func BenchmarkPushes(b *testing.B) {
 	}
 }
 
-// Subscribing or resubscribing causes one push of the current state, by the end of the push window
-// at the latest; an earlier push of a change counts. An unknown service is pushed only once its
+// Subscribing or resubscribing causes one push of the current state, at the end of the push window,
+// even after an earlier push of a change. An unknown service is pushed only once its
 // providers have had time to reconnect.
 func TestPushAfterSubscription(t *testing.T) {
 	r := newRig(t, nil)
@@ -260,6 +260,15 @@ func TestPushAfterSubscription(t *testing.T) {
 	c.addSubscription(key, "", auth.Identity{})
 	c.serviceChanged(key, 1)
 	expect(time.Second, true)
+	expect(time.Hour, false)
+	subscribed := time.Now()
+	c, _ = subscriber(t, r, 1)
+	c.serviceChanged(key, 1)
+	if push, _ := c.nextPush(subscribed); push == nil { // it may overtake the response
+		t.Fatal("a change after the subscription waits")
+	}
+	c.acknowledge(key)
+	expect(defaultPushWindow, true)
 	expect(time.Hour, false)
 	c.addSubscription(key, "", auth.Identity{})
 	c.removeSubscription(key)
