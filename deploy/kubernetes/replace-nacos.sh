@@ -726,9 +726,9 @@ keep_reloading() {
             echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --noproxy "*" -X POST "http://$ip:8848/nacos/v1/cs/ops/localCache"; done; done' - $(nacos_ips) >/dev/null 2>&1 &
 }
 
-# A new Java process can take longer for its first publication than an SDK waits.
+# A new Java process can take longer for its first publication than an SDK waits, and again for its first update.
 warm_up() {
-    jq -Rc '{host: ., method: ("POST", "DELETE"), path: "/v1/cs/configs", query: {dataId: "replace-nacos-probe", group: "NACTOR", content: "warm"}}' <<<"$ips" | fetch >/dev/null
+    jq -Rc '{host: ., method: ("POST", "POST", "DELETE"), path: "/v1/cs/configs", query: {dataId: "replace-nacos-probe", group: "NACTOR", content: "warm"}}' <<<"$ips" | fetch >/dev/null
 }
 
 # Connections outlast a change of selector, so a command in the pod ends them. It gets a line once the names
@@ -739,7 +739,7 @@ move_clients() {
     mark_log
     # shellcheck disable=SC2046,SC2094
     kube exec -i "$via" -c nactor -- sh -c 'read -r t; NACTOR_TOKEN=$t exec target/nactor bridge hand-over "$@"' - $(nacos_ips | sed 's/$/:8848/') \
-        >"$tmp.ready" < <(hand_over_input) || status=$?
+        < <(hand_over_input) >"$tmp.ready" || status=$?
     rm "$tmp.ready"
     repair_replicas 2>/dev/null || true # the last attempt counts
     [ $status = 0 ] || die "cannot move all clients to Nacos. Repair that, and run this command again"

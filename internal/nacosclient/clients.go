@@ -74,6 +74,13 @@ func (a clientsAPI) published(ctx context.Context, id string) (keys []naming.Key
 // Registered has the IDs of the clients that have registered each address. Older versions of Nacos report the zero address for a batch.
 type Registered map[naming.Key]map[naming.Addr][]string
 
+func (r Registered) add(key naming.Key, addr naming.Addr, client string) {
+	if r[key] == nil {
+		r[key] = map[naming.Addr][]string{}
+	}
+	r[key][addr] = append(r[key][addr], client)
+}
+
 // Count returns the number of all registrations.
 func (r Registered) Count() (total int) {
 	for _, service := range r {
@@ -97,12 +104,8 @@ func (s *SyncAPI) Registered(ctx context.Context, selected func(id string) bool)
 			return nil, err
 		}
 		for _, p := range list {
-			if all[p.key()] == nil {
-				all[p.key()] = map[naming.Addr][]string{}
-			}
 			in := cmp.Or(p.RegisteredInstance, p.PublisherInfo)
-			addr := naming.Addr{IP: in.IP, Port: in.Port, Cluster: cmp.Or(in.Cluster, in.ClusterName)}
-			all[p.key()][addr] = append(all[p.key()][addr], ids[i])
+			all.add(p.key(), naming.Addr{IP: in.IP, Port: in.Port, Cluster: cmp.Or(in.Cluster, in.ClusterName)}, ids[i])
 		}
 		i++
 	}
@@ -131,13 +134,11 @@ func (c *Client) Publishers(ctx context.Context) (Registered, error) {
 		if err != nil {
 			return nil, err
 		}
-		addrs := map[naming.Addr][]string{}
 		for _, p := range list {
-			if addr := (naming.Addr{IP: p.IP, Port: p.Port, Cluster: p.Cluster}); !strings.HasSuffix(p.ClientID, persistentClient) {
-				addrs[addr] = append(addrs[addr], p.ClientID)
+			if !strings.HasSuffix(p.ClientID, persistentClient) {
+				all.add(keys[i], naming.Addr{IP: p.IP, Port: p.Port, Cluster: p.Cluster}, p.ClientID)
 			}
 		}
-		all[keys[i]] = addrs
 		i++
 	}
 	return all, nil

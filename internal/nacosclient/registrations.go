@@ -27,6 +27,27 @@ func (c *Conn) EphemeralRegistrations() (Registrations, error) {
 	return distroNode{send: c.Request}.ephemeralRegistrations()
 }
 
+// Registered is like [SyncAPI.Registered], at one request. It needs a connection from [Client.DialMember].
+func (c *Conn) Registered(selected func(id string) bool) (Registered, error) {
+	clients, err := distroNode{send: c.Request}.snapshot()
+	if err != nil {
+		return nil, err
+	}
+	all := Registered{}
+	for _, client := range slices.DeleteFunc(clients, func(c clientData) bool { return !selected(c.ClientID) }) {
+		own, err := registrationsOf([]clientData{client})
+		if err != nil {
+			return nil, err
+		}
+		for key, instances := range own {
+			for _, in := range instances {
+				all.add(key, in.Addr(), client.ClientID)
+			}
+		}
+	}
+	return all, nil
+}
+
 // PersistentRegistrations returns the persistent instances at the addresses of some, at one request for each.
 // It needs a connection from [Client.DialMember].
 func (c *Conn) PersistentRegistrations(ctx context.Context, at []*naming.Instance) (Registrations, error) {

@@ -202,6 +202,7 @@ scene_replace() {
     expect "1=5 2=1"
     interrupt back 'copying the data'
     interrupt back '= switching'
+    interrupt back 'moving the clients'
     saw_no 'failed|wrong'
     kubectl set image pod/nactor-0 nactor=nactor:missing >/dev/null
     eventually kubectl wait --for=condition=Ready=false pod/nactor-0 --timeout=0

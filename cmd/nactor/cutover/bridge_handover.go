@@ -26,8 +26,10 @@ type BridgeHandover struct {
 	Registered func(context.Context) (nacosclient.Registered, error)
 
 	WriteLocal, WriteJava func(ctx context.Context, method string, key naming.Key, in *naming.Instance) error
-	SendAway              func(context.Context) error // ends Nactor's connections
-	Warn                  func(error)
+	// Beat sends Java a heartbeat, and reports whether it has the instance.
+	Beat     func(context.Context, naming.Key, *naming.Instance) (bool, error)
+	SendAway func(context.Context) error // ends Nactor's connections
+	Warn     func(error)
 
 	// Input has a line once new connections go to Java, and then the new lines of all its nodes' naming-server.log.
 	// A read of it may outlast Run.
@@ -43,17 +45,18 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 		return 0, fmt.Errorf("read the instances: %w", err)
 	}
 	listening := findListening(ctx, before)
-	writes := newWriter(ctx, b.Warn)
-	// Java makes a 1.x client register again at its first heartbeat, and its SDK does that as online.
+	writes := &writer{slots: make(chan struct{}, 8), warn: b.Warn}
+	var inJava sync.Map // the instances that had arrived before, as in a rerun
 	eachByHeartbeat(before, func(key naming.Key, in *naming.Instance) {
-		if !in.Enabled {
-			writes.start(b.WriteJava, http.MethodPost, key, in)
-		}
+		writes.start(key, in, func() error {
+			known, err := b.keepOffline(ctx, key, in)
+			inJava.Store(in, known)
+			return err
+		})
 	})
 	writes.Wait()
-	b.Ready()
-	if _, err := b.Input.ReadString('\n'); err != nil {
-		return 0, errors.New("standard input has ended before its first line, so the clients stay")
+	if err := b.awaitLine(ctx, writes, before); err != nil {
+		return 0, err
 	}
 	deregistrations := followLog(b.Input)
 	b.Warn(b.SendAway(ctx))
@@ -62,14 +65,14 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 		b.Warn(fmt.Errorf("read the latest instances: %w", err))
 		saved = before
 	}
-	b.repeatChanges(writes, before, saved)
+	b.repeatChanges(ctx, writes, before, saved, &inJava)
 
 	h := handover{saved: saved, registered: b.Registered, deregistrations: deregistrations, listening: listening}
 	h.copies = &ephemeralCopies{held: maps.Clone(saved)}
 	h.copies.publish = func(key naming.Key, rest []*naming.Instance) {
 		for _, in := range h.copies.held[key] {
 			if !slices.Contains(rest, in) {
-				writes.start(b.WriteLocal, http.MethodDelete, key, in)
+				writes.start(key, in, func() error { return b.WriteLocal(ctx, http.MethodDelete, key, in) })
 			}
 		}
 	}
@@ -84,8 +87,48 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	return left, nil
 }
 
+// keepOffline registers an offline instance in Java, unless that knows it. Java would make its 1.x client
+// register at the first heartbeat, and the SDK does that as online.
+func (b BridgeHandover) keepOffline(ctx context.Context, key naming.Key, in *naming.Instance) (known bool, err error) {
+	if known, err = b.Beat(ctx, key, in); err != nil || known || in.Enabled {
+		return known, err
+	}
+	return false, b.WriteJava(ctx, http.MethodPost, key, in)
+}
+
+// awaitLine waits for the first line of the input. Meanwhile it keeps the offline instances from expiring.
+func (b BridgeHandover) awaitLine(ctx context.Context, writes *writer, all map[naming.Key][]*naming.Instance) error {
+	b.Ready()
+	read := make(chan error, 1)
+	go func() {
+		_, err := b.Input.ReadString('\n')
+		read <- err
+	}()
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case err := <-read:
+			if err != nil {
+				return errors.New("standard input has ended before its first line, so the clients stay")
+			}
+			return nil
+		case <-time.After(copyInterval):
+		}
+		eachByHeartbeat(all, func(key naming.Key, in *naming.Instance) {
+			if !in.Enabled {
+				writes.start(key, in, func() error {
+					_, err := b.keepOffline(ctx, key, in)
+					return err
+				})
+			}
+		})
+		writes.Wait()
+	}
+}
+
 // repeatChanges writes to Java what 1.x clients have changed in Nactor while they had connections to both.
-func (b BridgeHandover) repeatChanges(writes *writer, before, after map[naming.Key][]*naming.Instance) {
+func (b BridgeHandover) repeatChanges(ctx context.Context, writes *writer, before, after map[naming.Key][]*naming.Instance, inJava *sync.Map) {
 	find := func(all map[naming.Key][]*naming.Instance, key naming.Key, in *naming.Instance) *naming.Instance {
 		at := slices.IndexFunc(all[key], func(o *naming.Instance) bool { return o.Client == nil && o.Addr() == in.Addr() })
 		if at < 0 {
@@ -95,12 +138,12 @@ func (b BridgeHandover) repeatChanges(writes *writer, before, after map[naming.K
 	}
 	eachByHeartbeat(after, func(key naming.Key, in *naming.Instance) {
 		if old := find(before, key, in); old == nil || !old.SameAttributes(in) {
-			writes.start(b.WriteJava, http.MethodPost, key, in)
+			writes.start(key, in, func() error { return b.WriteJava(ctx, http.MethodPost, key, in) })
 		}
 	})
 	eachByHeartbeat(before, func(key naming.Key, in *naming.Instance) {
-		if !b.Expires && find(after, key, in) == nil {
-			writes.start(b.WriteJava, http.MethodDelete, key, in)
+		if arrived, _ := inJava.Load(in); !b.Expires && arrived != true && find(after, key, in) == nil {
+			writes.start(key, in, func() error { return b.WriteJava(ctx, http.MethodDelete, key, in) })
 		}
 	})
 	writes.Wait()
@@ -119,21 +162,16 @@ func eachByHeartbeat(all map[naming.Key][]*naming.Instance, f func(naming.Key, *
 // writer writes a few instances at a time.
 type writer struct {
 	sync.WaitGroup
-	ctx   context.Context
 	slots chan struct{}
 	warn  func(error)
 }
 
-func newWriter(ctx context.Context, warn func(error)) *writer {
-	return &writer{ctx: ctx, slots: make(chan struct{}, 8), warn: warn}
-}
-
 // start does not block.
-func (w *writer) start(write func(context.Context, string, naming.Key, *naming.Instance) error, method string, key naming.Key, in *naming.Instance) {
+func (w *writer) start(key naming.Key, in *naming.Instance, write func() error) {
 	w.Go(func() {
 		w.slots <- struct{}{}
 		defer func() { <-w.slots }()
-		if err := write(w.ctx, method, key, in); err != nil {
+		if err := write(); err != nil {
 			w.warn(fmt.Errorf("write %s: %w", addressOf(key, in), err))
 		}
 	})

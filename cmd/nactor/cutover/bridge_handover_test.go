@@ -15,6 +15,9 @@ import (
 	"nactor/internal/naming"
 )
 
+// knownToJava is the lowest port of the instances that Java has from the start.
+const knownToJava = 10
+
 // handOver returns the steps of a hand-over, sorted, with their seconds. after is what Nactor has once its
 // connections have ended.
 func handOver(t *testing.T, before, after []*naming.Instance, arrived nacosclient.Registered, input string) (steps []string, left int, err error) {
@@ -35,6 +38,9 @@ func handOver(t *testing.T, before, after []*naming.Instance, arrived nacosclien
 			},
 			Registered: func(context.Context) (nacosclient.Registered, error) { return arrived, nil },
 			WriteLocal: record("Nactor"), WriteJava: record("Java"),
+			Beat: func(_ context.Context, _ naming.Key, in *naming.Instance) (bool, error) {
+				return in.Port >= knownToJava, nil
+			},
 			Ready:    func() { phase, began = "2", time.Now() },
 			SendAway: func(context.Context) error { local = after; return nil },
 			Warn:     func(error) {},
@@ -61,7 +67,7 @@ func TestBridgeHandoverCarriesTheStateOf1xClients(t *testing.T) {
 		in.Enabled = false
 		return in
 	}
-	before := []*naming.Instance{online(1), disabled(online(2)), online(3), online(4), disabled(local(6))}
+	before := []*naming.Instance{online(1), disabled(online(2)), online(3), online(4), disabled(local(6)), disabled(online(knownToJava))}
 	after := []*naming.Instance{online(1), disabled(online(2)), disabled(online(3)), online(5)}
 	steps, _, err := handOver(t, before, after, nil, "\n")
 	if want := []string{"1 0s Java POST 2", "2 0s Java DELETE 4", "2 0s Java POST 3", "2 0s Java POST 5"}; err != nil || !slices.Equal(steps, want) {

@@ -8,15 +8,18 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/cutover"
+	"nactor/internal/migrate/bridge/nacos"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
+	"nactor/internal/sys/wake"
 )
 
 func bridgeHandOverCommand() *cobra.Command {
@@ -72,26 +75,34 @@ func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client) e
 	for _, node := range remote {
 		warn(node.WarmUp(ctx))
 	}
+	member, err := remote[0].DialMember(ctx)
+	if err == nil {
+		defer member.Close()
+	}
 	left, err := cutover.BridgeHandover{
 		Local: func(ctx context.Context) (map[naming.Key][]*naming.Instance, error) { return ownInstances(ctx, local) },
 		Registered: func(ctx context.Context) (api.Registered, error) {
-			return registeredByApplications(ctx, remote, state.Version)
+			return registeredByApplications(ctx, remote, member, state.Version)
 		},
 		Expires:    switches.HealthCheckEnabled,
 		WriteLocal: here.WriteInstance,
 		WriteJava:  remote[0].SyncAPI(state.Version).WriteInstance,
+		Beat:       nacos.Of(remote[0].Client).Beat,
 		SendAway:   func(ctx context.Context) error { return sendAway(ctx, local) },
 		Warn:       warn,
 		Input:      bufio.NewReader(cmd.InOrStdin()),
 		Ready:      func() { fmt.Fprintln(cmd.OutOrStdout(), "Ready. Send new connections to Nacos, and press Enter.") },
 	}.Run(ctx)
-	if err == nil {
-		err = sendAway(ctx, local) // again, because some may have come back
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		fmt.Fprintf(cmd.OutOrStdout(), "The clients were sent away. %d instances were not seen at Nacos, and expire here.\n", left)
+	if left > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "%d instances were not seen at Nacos, and expire here.\n", left)
 	}
-	return err
+	// Again, because some may have come back. A node that is stopping counts as up for a moment.
+	retry, cancel := context.WithTimeout(ctx, naming.ConnectionGrace)
+	defer cancel()
+	return wake.Retry(retry, time.Second, func() error { return sendAway(retry, local) })
 }
 
 // ownInstances implements [cutover.BridgeHandover.Local].
@@ -128,7 +139,9 @@ func ownInstances(ctx context.Context, local *admin.Client) (map[naming.Key][]*n
 
 // setRegisteredValues reports whether the instance is listed.
 func setRegisteredValues(in *naming.Instance, listed []admin.Instance) bool {
-	at := slices.IndexFunc(listed, func(l admin.Instance) bool { return l.Ephemeral && l.IP == in.IP && l.Port == in.Port })
+	at := slices.IndexFunc(listed, func(l admin.Instance) bool {
+		return l.Ephemeral && in.Addr() == naming.Addr{IP: l.IP, Port: l.Port, Cluster: l.Cluster}
+	})
 	if at < 0 {
 		return false
 	}
@@ -159,17 +172,21 @@ func sendAway(ctx context.Context, local *admin.Client) error {
 	return err
 }
 
-// registeredByApplications leaves out the bridge's copies.
-func registeredByApplications(ctx context.Context, nodes []*admin.Client, version string) (api.Registered, error) {
+// registeredByApplications leaves out the bridge's copies. member is a connection to port 9849, or nil. The
+// HTTP API exists only since Nacos 2.2, and does not show batches at first.
+func registeredByApplications(ctx context.Context, nodes []*admin.Client, member *api.Conn, version string) (api.Registered, error) {
 	applications := map[string]bool{}
 	for _, node := range nodes {
-		agents, err := node.ConnectionAgents(ctx)
-		if err != nil {
-			return nil, err
-		}
+		agents, _ := node.ConnectionAgents(ctx) // its clients count in a later round
 		for id, agent := range agents {
 			applications[id] = !strings.HasPrefix(agent, "Nactor")
 		}
 	}
-	return nodes[0].SyncAPI(version).Registered(ctx, func(id string) bool { return applications[id] || api.SendsHeartbeats(id) })
+	selected := func(id string) bool { return applications[id] || api.SendsHeartbeats(id) }
+	if member != nil {
+		if all, err := member.Registered(selected); err == nil {
+			return all, nil
+		}
+	}
+	return nodes[0].SyncAPI(version).Registered(ctx, selected)
 }

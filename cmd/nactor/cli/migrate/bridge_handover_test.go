@@ -25,7 +25,7 @@ func TestCopiesAreNotTakenForArrivedClients(t *testing.T) {
 	defer s.Close()
 	node := cli.NewAnonymousClient(s.URL)
 	defer node.Close()
-	got, err := registeredByApplications(t.Context(), []*admin.Client{node}, "2.5.1")
+	got, err := registeredByApplications(t.Context(), []*admin.Client{node}, nil, "2.5.1")
 	if err != nil || got.Count() != 2 {
 		t.Fatalf("got %v, %v; want the two applications", got, err)
 	}
