@@ -806,6 +806,10 @@ back() {
         compare_configs
         has_started || die "a pod of $nacos has restarted: run this command again"
         set_phase returning
+    elif [ "$phase" = returning ]; then # a pod of Nacos may have restarted since
+        await 900 "the pods of $nacos to form a cluster" has_started
+        start_bridge --services '*'
+        await_copied 180 local
     fi
     if [ "$phase" = returning ]; then
         say "switching"

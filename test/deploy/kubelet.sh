@@ -40,12 +40,18 @@ replace() { "$root/deploy/kubernetes/replace-nacos.sh" "$1" nacos "${@:2}"; }
 # signal SIGNAL COMMAND PATTERN signals the script when it prints that.
 signal() {
     : >replace.out
-    "$root/deploy/kubernetes/replace-nacos.sh" "$2" nacos 2>replace.out &
+    setsid "$root/deploy/kubernetes/replace-nacos.sh" "$2" nacos 2>replace.out &
     until grep -q "$3" replace.out; do kill -0 $! && sleep 0.2 || return; done
     kill "-$1" $!
 }
 interrupt() {
     signal KILL "$@"
+    wait $! 2>/dev/null || true
+}
+# interrupt_all also ends the script's children, as a closed terminal does.
+interrupt_all() {
+    signal STOP "$@"
+    kill -KILL -- "-$!"
     wait $! 2>/dev/null || true
 }
 install() { replace install --set "image.tag=next,$small" "$@"; }
@@ -202,7 +208,7 @@ scene_replace() {
     expect "1=5 2=1"
     interrupt back 'copying the data'
     interrupt back '= switching'
-    interrupt back 'moving the clients'
+    interrupt_all back 'moving the clients'
     saw_no 'failed|wrong'
     kubectl set image pod/nactor-0 nactor=nactor:missing >/dev/null
     eventually kubectl wait --for=condition=Ready=false pod/nactor-0 --timeout=0

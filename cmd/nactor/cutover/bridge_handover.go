@@ -51,6 +51,9 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 		writes.start(key, in, func() error {
 			known, err := b.keepOffline(ctx, key, in)
 			inJava.Store(in, known)
+			if known && !in.Enabled { // either side may have the later change
+				b.Warn(fmt.Errorf("tell whether %s is still offline, because it has reached Nacos already: check it there", addressOf(key, in)))
+			}
 			return err
 		})
 	})
@@ -70,10 +73,8 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	h := handover{saved: saved, registered: b.Registered, deregistrations: deregistrations, listening: listening}
 	h.copies = &ephemeralCopies{held: maps.Clone(saved)}
 	h.copies.publish = func(key naming.Key, rest []*naming.Instance) {
-		for _, in := range h.copies.held[key] {
-			if !slices.Contains(rest, in) {
-				writes.start(key, in, func() error { return b.WriteLocal(ctx, http.MethodDelete, key, in) })
-			}
+		for _, in := range withdrawn(h.copies.held[key], rest) {
+			writes.start(key, in, func() error { return b.WriteLocal(ctx, http.MethodDelete, key, in) })
 		}
 	}
 	// Nothing ends by time, because a client that has yet to arrive may have its own timeouts, or be connected again.
@@ -85,6 +86,15 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 		left += len(instances)
 	}
 	return left, nil
+}
+
+// withdrawn returns the instances whose clients have none left. Deregistering a part of a batch would end all of it.
+func withdrawn(held, rest []*naming.Instance) []*naming.Instance {
+	remaining := map[string]bool{}
+	for _, in := range rest {
+		remaining[clientID(in)] = true
+	}
+	return slices.DeleteFunc(slices.Clone(held), func(in *naming.Instance) bool { return remaining[clientID(in)] })
 }
 
 // keepOffline registers an offline instance in Java, unless that knows it. Java would make its 1.x client

@@ -62,6 +62,14 @@ func TestBridgeHandoverEndsOnlyWhatIsAccountedFor(t *testing.T) {
 	}
 }
 
+func TestBatchIsWithdrawnOnlyAsAWhole(t *testing.T) {
+	stopped, sibling, other := connected(1, "batch"), connected(2, "batch"), connected(3, "other")
+	got := withdrawn([]*naming.Instance{stopped, sibling, other}, []*naming.Instance{sibling})
+	if !slices.Equal(got, []*naming.Instance{other}) {
+		t.Errorf("got %v, want only the instance of the other client", got)
+	}
+}
+
 func TestBridgeHandoverCarriesTheStateOf1xClients(t *testing.T) {
 	disabled := func(in *naming.Instance) *naming.Instance {
 		in.Enabled = false
