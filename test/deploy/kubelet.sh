@@ -21,7 +21,8 @@ if [ -z "${work:-}" ]; then
     lab nactor next "$(command -v nactor)"
     lab nactor released "${RELEASED:-$work/released/nactor}"
     lab run timeout --signal=KILL 60m bash "$script" && step ok && exit
-    lab run kubectl get pods,services >&2
+    lab run kubectl get pods,services,pvc >&2
+    lab run kubectl events | tail -n 30 >&2
     tail -v -n 30 "$work"/*.out >&2
     fail "$script"
 fi

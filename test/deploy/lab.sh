@@ -79,6 +79,7 @@ volumes() {
 apiVersion: storage.k8s.io/v1
 kind: StorageClass
 provisioner: kubernetes.io/no-provisioner
+volumeBindingMode: WaitForFirstConsumer
 metadata: {name: local, annotations: {storageclass.kubernetes.io/is-default-class: "true"}}'
     for i in $(seq 30); do
         mkdir "$state/volumes/$i"
