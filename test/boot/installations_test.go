@@ -38,6 +38,8 @@ var (
 		unit: "supervisor.service", stop: "supervisorctl stop nacos", restart: "supervisorctl restart nacos",
 		settled: "supervisorctl status nacos | grep RUNNING", owned: "supervisorctl pid nacos",
 	}
+	// supervisordSu is a program whose process is su.
+	supervisordSu = launcher{unit: supervisord.unit, stop: supervisord.stop, restart: supervisord.restart, settled: supervisord.settled}
 	// systemdGroup is a unit that knows the server only as a process in its cgroup.
 	systemdGroup = launcher{unit: systemd.unit, stop: systemd.stop, restart: systemd.restart, settled: systemd.settled}
 
@@ -65,6 +67,8 @@ var installations = []installation{
 	{name: "simple-restart", launcher: systemd, setup: "edit_foreground exec; " + simpleUnit + execStop + " Restart=always"},
 	{name: "supervisord", launcher: supervisord, setup: "edit_foreground; program 'command=" + standalone + "' autorestart=true stopasgroup=true"},
 	{name: "supervisord-user", launcher: supervisord, user: "nacos", setup: "edit_foreground exec; program 'command=" + standalone + "' user=nacos"},
+	{name: "supervisord-su", launcher: supervisordSu, user: "nacos",
+		setup: `edit_foreground exec; usermod -s /bin/bash nacos; program 'command=su - nacos -c "` + standalone + `"'`},
 	{name: "wrapper", launcher: systemd, setup: `script /opt/nacos/bin/single.sh 'cd "$(dirname "$0")"' './startup.sh -m standalone'
 		unit Type=forking ExecStart=/opt/nacos/bin/single.sh`},
 	{name: "symlink", launcher: systemd, setup: "mv /opt/nacos /opt/nacos-2.5.1; ln -s nacos-2.5.1 /opt/nacos; " + forkingUnit + execStop},

@@ -13,6 +13,7 @@ bootstrap() {
     [ -n "$mirror" ] || skip "apt knows no Debian mirror; run apt-get update"
     step "debootstrap $release"
     rm -rf "$debian" "$debian.new"
+    mkdir -p "${debian%/*}"
     unshare --mount --pid --fork --mount-proc debootstrap --variant=minbase --include=systemd,dbus,make,ca-certificates,curl,cron,supervisor,sudo,procps \
         "$release" "$debian.new" "$mirror" >"$debian.log" || fail "see $debian.log"
     mv "$debian.new" "$debian"
