@@ -238,12 +238,16 @@ compare_lists() {
 
 # point nacos|nactor sets the selectors of all Services that have a cluster IP.
 point() {
-    local service spec names
+    local service spec names pid pids=()
     names=$(jq -r --arg to "$1" --arg name "$name" '(.services[] | select(.spec.clusterIP != "None")), .aliases[] |
         if $to == "nactor" then .spec = {selector: {app: $name}} else . end |
         "\(.metadata.name) \([{op: "add", path: "/spec/selector", value: .spec.selector},
             {op: "add", path: "/spec/publishNotReadyAddresses", value: (.spec.publishNotReadyAddresses // false)}] | tojson)"' <<<"$state")
-    while read -r service spec; do kube patch service "$service" --type=json -p "$spec" >/dev/null; done <<<"$names"
+    while read -r service spec; do # at once, so that an interruption hardly ever splits them
+        kube patch service "$service" --type=json -p "$spec" >/dev/null &
+        pids+=($!)
+    done <<<"$names"
+    for pid in "${pids[@]}"; do wait "$pid"; done
     await 120 "the Services to lead to $2" leads_to "$2" "$(cut -d' ' -f1 <<<"$names" | paste -sd, -)"
     sleep 2 # for kube-proxy, which reports no progress
 }
@@ -403,7 +407,7 @@ check() {
     [ -z "$ip" ] || [ "${DROP_POD_NAMES:-}" = true ] ||
         die "${ip#*.} is not headless, so the switch would end names such as $ip. Once all applications use ${ip#*.}, set DROP_POD_NAMES=true. Nothing was changed"
 }
-check_image() { [[ $(nactor bridge --help) = *hand-over* ]] || die "Nactor's image is older than this script: install one of the same version"; }
+check_image() { [[ $(nactor bridge hand-over --help) = *--load-balancer* ]] || die "Nactor's image is older than this script: install one of the same version"; }
 check_port_9849() {
     # shellcheck disable=SC2046
     kube exec "$via" -c nactor -- sh -c 'for ip; do
@@ -588,7 +592,10 @@ switch() {
         set_phase switching
     else
         log_in localhost
-        [ "$phase" != returning ] || set_phase switching
+        if [ "$phase" = returning ]; then
+            await_hand_over
+            set_phase switching
+        fi
         returning=$(nactor bridge status --json | jq '(.data // .) | .on and (.takeOver | not)')
         if [ "$phase" = switching ] && [ "$returning" = true ]; then # the bridge is a rollback's
             set_bridge --take-over --services '*' || say "going on without the edits that were made in Nacos"
@@ -717,13 +724,15 @@ compare_configs() {
         agree "Nacos serves other configs than its database or Nactor has" '(.body | objects | select(.dataId and .md5) | .md5) // .md5' reload_configs
 }
 
-# keep_reloading does that every second from a pod of Nacos, for as long as $tmp.reload exists and this script runs.
+# keep_reloading does that every second from a pod of Nacos, for as long as $tmp.reload exists and this script runs,
+# and then until the clients have moved without it.
 keep_reloading() {
     : >"$tmp.reload"
     # shellcheck disable=SC2046
-    { echo "$token" && while [ -e "$tmp.reload" ] && kill -0 $$ && echo; do sleep 1; done; } 2>/dev/null |
-        kube exec -i "$nacos-0" -c "$(container)" -- sh -c 'read -r t; while read -r _; do for ip; do
-            echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --noproxy "*" -X POST "http://$ip:8848/nacos/v1/cs/ops/localCache"; done; done' - $(nacos_ips) >/dev/null 2>&1 &
+    { echo "$token" && while [ -e "$tmp.reload" ] && kill -0 $$; do sleep 1; done; } 2>/dev/null |
+        kube exec -i "$nacos-0" -c "$(container)" -- sh -c 'read -r t; while kill -0 $$ && sleep 1; do for ip; do
+            echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --noproxy "*" -X POST "http://$ip:8848/nacos/v1/cs/ops/localCache"; done; done >/dev/null 2>&1 &
+            read -r _; sleep 20; kill $!' - $(nacos_ips) >/dev/null 2>&1 &
 }
 
 # A new Java process can take longer for its first publication than an SDK waits, and again for its first update.
@@ -732,16 +741,20 @@ warm_up() {
 }
 
 # Connections outlast a change of selector, so a command in the pod ends them. It gets a line once the names
-# lead to Nacos, and then Nacos's log.
+# lead to Nacos, and then Nacos's log. If this script is killed, the pod finishes what cannot wait for a rerun.
 move_clients() {
-    local status=0
+    local status=0 balancers
+    balancers=$(saved '[(.services[] | select(.spec.clusterIP != "None")), .aliases[] | .metadata.name as $name |
+        .spec.ports[] | select((.targetPort // .port) == 8848) | "\($name):\(.port)"] | join(",")')
     : >"$tmp.ready"
     mark_log
     # shellcheck disable=SC2046,SC2094
-    kube exec -i "$via" -c nactor -- sh -c 'read -r t; NACTOR_TOKEN=$t exec target/nactor bridge hand-over "$@"' - $(nacos_ips | sed 's/$/:8848/') \
+    kube exec -i "$via" -c nactor -- sh -c 'read -r t; export NACTOR_TOKEN=$t; flag=$1; shift
+        target/nactor bridge hand-over "$flag" "$@" || exit
+        echo "header \"accessToken: $t\"" | curl -K - -s -o /dev/null -m 5 --noproxy "*" -X PUT "http://localhost:8848/nacos/v1/ns/operator/switches?entry=check&value=true"
+        target/nactor upgrade repair-replicas "$@" >/dev/null 2>&1 || true' - --load-balancer="$balancers" $(nacos_ips | sed 's/$/:8848/') \
         < <(hand_over_input) >"$tmp.ready" || status=$?
     rm "$tmp.ready"
-    repair_replicas 2>/dev/null || true # the last attempt counts
     [ $status = 0 ] || die "cannot move all clients to Nacos. Repair that, and run this command again"
 }
 hand_over_input() {
@@ -749,13 +762,24 @@ hand_over_input() {
     echo "$token"
     until [ -s "$tmp.ready" ]; do [ -e "$tmp.ready" ] && kill -0 $$ 2>/dev/null || return 0; sleep 0.2; done
     point nacos "$nacos"
-    say "moving the clients"
     echo
+    say "moving the clients" || true # the terminal may be closed
     exec 2>/dev/null
     unready=$(pods "$name" | jq -r '.items[] | select(all(.status.conditions[]?; .type != "Ready" or .status != "True")) | .metadata.name') || true
     # shellcheck disable=SC2086
     [ -z "$unready" ] || kube delete pods $unready --wait=false >/dev/null || true # they may have connections, and not respond
     follow_log grep --line-buffered -E 'Client remove|non-exist client'
+}
+
+# The command in the pod outlasts an interruption of this script.
+await_hand_over() { await 120 "an earlier run to finish moving the clients" hand_over_has_ended; }
+hand_over_has_ended() {
+    local pod ready
+    ready=$(ready_pods "$name") || return
+    for pod in $(jq -r .metadata.name <<<"$ready"); do
+        kube exec "$pod" -c nactor -- sh -c '! grep -qs "hand-ove[r]" /proc/[0-9]*/cmdline' 2>/dev/null ||
+            { echo "To end it: kubectl -n $namespace delete pod $pod" && return 1; }
+    done
 }
 
 # abandon goes back without a request to Nactor, like a restart of Nacos.
@@ -807,18 +831,21 @@ back() {
         has_started || die "a pod of $nacos has restarted: run this command again"
         set_phase returning
     elif [ "$phase" = returning ]; then # a pod of Nacos may have restarted since
+        await_hand_over
         await 900 "the pods of $nacos to form a cluster" has_started
         start_bridge --services '*'
         await_copied 180 local
     fi
     if [ "$phase" = returning ]; then
-        say "switching"
+        say "switching; Ctrl-C is ignored until the clients have moved"
         ips=$(nacos_ips)
+        trap '' INT HUP
         keep_reloading
         check_health false
         move_clients
         rm "$tmp.reload"
         check_health true
+        trap - INT HUP
         [ -z "$(headless)" ] || write_hosts ''
         say "waiting for the applications"
         await 180 "applications to leave Nactor; none may use its own name" all_have_left

@@ -38,18 +38,18 @@ export SKIP_PORT_9849=true # the simulated Java has no Distro
 api() { request -X "$1" "http://$server:8848/nacos/v1$2&accessToken=$TOKEN"; }
 rolled_out() { kubectl rollout status "statefulset/$1" --timeout=5m >/dev/null; }
 replace() { "$root/deploy/kubernetes/replace-nacos.sh" "$1" nacos "${@:2}"; }
-# signal SIGNAL COMMAND PATTERN signals the script when it prints that.
+# signal SIGNAL COMMAND PATTERN [CONDITION...] signals the script once it has printed that.
 signal() {
     : >replace.out
     setsid "$root/deploy/kubernetes/replace-nacos.sh" "$2" nacos 2>replace.out &
-    until grep -q "$3" replace.out; do kill -0 $! && sleep 0.2 || return; done
+    until grep -q "$3" replace.out && "${@:4}"; do kill -0 $! && sleep 0.2 || return; done
     kill "-$1" $!
 }
 interrupt() {
     signal KILL "$@"
     wait $! 2>/dev/null || true
 }
-# interrupt_all also ends the script's children, as a closed terminal does.
+# interrupt_all also kills the script's children.
 interrupt_all() {
     signal STOP "$@"
     kill -KILL -- "-$!"
@@ -154,6 +154,10 @@ renumber() {
 }
 objects() { kubectl get services,statefulsets,configmaps -o 'jsonpath={range .items[*]}{.metadata.name} {.metadata.uid} {.spec}{end}'; }
 original_services() { kubectl get service nacos-cs nacos-hs -o 'jsonpath={.items[*].spec}'; }
+lead_to_nacos() { kubectl get services -o json | jq -e 'all(.items[] | select(.metadata.name | startswith("nacos")); .spec.selector != {app: "nactor"})' >/dev/null; }
+have_left_nactor() {
+    kubectl exec nactor-0 -- curl -fsS "localhost:8848/nacos/v2/ns/client/list?accessToken=$TOKEN" | jq -e 'all(.data[]; endswith("#true") | not)'
+}
 
 start_database() {
     [ ! -e db.sock ] || return 0
@@ -209,7 +213,9 @@ scene_replace() {
     expect "1=5 2=1"
     interrupt back 'copying the data'
     interrupt back '= switching'
-    interrupt_all back 'moving the clients'
+    kubectl delete pod nacos-1 >/dev/null
+    interrupt_all back '= switching' lead_to_nacos
+    eventually have_left_nactor # the command in the pod goes on alone
     saw_no 'failed|wrong'
     kubectl set image pod/nactor-0 nactor=nactor:missing >/dev/null
     eventually kubectl wait --for=condition=Ready=false pod/nactor-0 --timeout=0

@@ -13,6 +13,7 @@ import (
 
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
+	"nactor/internal/sys/network"
 )
 
 // BridgeHandover sees clients from a running Nactor to a Java that a bridge fills. The bridge's copies last as
@@ -35,7 +36,26 @@ type BridgeHandover struct {
 	// A read of it may outlast Run.
 	Input *bufio.Reader
 	Ready func() // asks for the first line
+	// Route stands in for that line if it does not come.
+	Route func(context.Context) Route
 }
+
+// Route is where the load balancer sends new connections.
+type Route int
+
+// RouteUnknown also stands for a load balancer that uses both sides.
+const (
+	RouteUnknown Route = iota
+	RouteToNactor
+	RouteToJava
+)
+
+const (
+	// switchTimeout is how long after the end of the input a load balancer may take to switch.
+	switchTimeout = 10 * time.Second
+	// switchLag is how much later it may switch for other machines.
+	switchLag = 5 * time.Second
+)
 
 // Run sends the clients away, and deregisters each instance once its client has arrived, deregistered it or stopped.
 // It returns the number of the others, which expire by themselves.
@@ -44,33 +64,24 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the instances: %w", err)
 	}
-	listening := findListening(ctx, before)
+	var ports network.Ports
+	ports.Probe(ctx, hostPorts(before), false)
 	writes := &writer{slots: make(chan struct{}, 8), warn: b.Warn}
-	var inJava sync.Map // the instances that had arrived before, as in a rerun
-	eachByHeartbeat(before, func(key naming.Key, in *naming.Instance) {
-		writes.start(key, in, func() error {
-			known, err := b.keepOffline(ctx, key, in)
-			inJava.Store(in, known)
-			if known && !in.Enabled { // either side may have the later change
-				b.Warn(fmt.Errorf("tell whether %s is still offline, because it has reached Nacos already: check it there", addressOf(key, in)))
-			}
-			return err
-		})
-	})
-	writes.Wait()
-	if err := b.awaitLine(ctx, writes, before); err != nil {
+	inJava := b.prepareJava(ctx, writes, before)
+	b.Ready()
+	firstLine, deregistrations := followInput(b.Input)
+	if err := b.awaitSwitch(ctx, firstLine, writes, before); err != nil {
 		return 0, err
 	}
-	deregistrations := followLog(b.Input)
 	b.Warn(b.SendAway(ctx))
 	saved, err := b.Local(ctx)
 	if err != nil {
 		b.Warn(fmt.Errorf("read the latest instances: %w", err))
 		saved = before
 	}
-	b.repeatChanges(ctx, writes, before, saved, &inJava)
+	b.repeatChanges(ctx, writes, before, saved, inJava)
 
-	h := handover{saved: saved, registered: b.Registered, deregistrations: deregistrations, listening: listening}
+	h := handover{saved: saved, registered: b.Registered, deregistrations: deregistrations, ports: ports}
 	h.copies = &ephemeralCopies{held: maps.Clone(saved)}
 	h.copies.publish = func(key naming.Key, rest []*naming.Instance) {
 		for _, in := range withdrawn(h.copies.held[key], rest) {
@@ -97,6 +108,27 @@ func withdrawn(held, rest []*naming.Instance) []*naming.Instance {
 	return slices.DeleteFunc(slices.Clone(held), func(in *naming.Instance) bool { return remaining[clientID(in)] })
 }
 
+// prepareJava registers the offline 1.x instances, and returns those that have arrived already, as in a rerun.
+func (b BridgeHandover) prepareJava(ctx context.Context, writes *writer, all map[naming.Key][]*naming.Instance) *sync.Map {
+	var arrived sync.Map
+	route := b.Route(ctx)
+	eachByHeartbeat(all, func(key naming.Key, in *naming.Instance) {
+		writes.start(key, in, func() error {
+			known, err := b.keepOffline(ctx, key, in)
+			if known && route == RouteToNactor { // from an earlier run, and perhaps outdated
+				return b.WriteJava(ctx, http.MethodPost, key, in)
+			}
+			arrived.Store(in, known)
+			if known && !in.Enabled { // either side may have the later change
+				b.Warn(fmt.Errorf("tell whether %s is still offline, because it has reached Nacos already: check it there", addressOf(key, in)))
+			}
+			return err
+		})
+	})
+	writes.Wait()
+	return &arrived
+}
+
 // keepOffline registers an offline instance in Java, unless that knows it. Java would make its 1.x client
 // register at the first heartbeat, and the SDK does that as online.
 func (b BridgeHandover) keepOffline(ctx context.Context, key naming.Key, in *naming.Instance) (known bool, err error) {
@@ -106,24 +138,30 @@ func (b BridgeHandover) keepOffline(ctx context.Context, key naming.Key, in *nam
 	return false, b.WriteJava(ctx, http.MethodPost, key, in)
 }
 
-// awaitLine waits for the first line of the input. Meanwhile it keeps the offline instances from expiring.
-func (b BridgeHandover) awaitLine(ctx context.Context, writes *writer, all map[naming.Key][]*naming.Instance) error {
-	b.Ready()
-	read := make(chan error, 1)
-	go func() {
-		_, err := b.Input.ReadString('\n')
-		read <- err
-	}()
+// awaitSwitch waits for the first line of the input, or for the route if the caller is gone. To give up after
+// a switch would leave 1.x clients with connections to both sides, and a rerun could not tell which has their
+// later change. Meanwhile it keeps the offline instances from expiring.
+func (b BridgeHandover) awaitSwitch(ctx context.Context, firstLine <-chan error, writes *writer, all map[naming.Key][]*naming.Instance) error {
+	var switched, giveUp <-chan time.Time
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case err := <-read:
-			if err != nil {
+		case err := <-firstLine:
+			if err == nil {
+				return nil
+			}
+			giveUp = time.After(switchTimeout)
+		case <-switched:
+			return nil
+		case <-giveUp:
+			if switched == nil {
 				return errors.New("standard input has ended before its first line, so the clients stay")
 			}
-			return nil
 		case <-time.After(copyInterval):
+		}
+		if switched == nil && b.Route(ctx) == RouteToJava {
+			switched = time.After(switchLag)
 		}
 		eachByHeartbeat(all, func(key naming.Key, in *naming.Instance) {
 			if !in.Enabled {
@@ -187,11 +225,15 @@ func (w *writer) start(key naming.Key, in *naming.Instance, write func() error) 
 	})
 }
 
-// followLog reads a log until it ends, and returns a function for the deregistrations so far.
-func followLog(lines *bufio.Reader) func() []deregistration {
+// followInput reads until the input ends. It returns the outcome of the first line, and a function for the
+// deregistrations in the others so far.
+func followInput(lines *bufio.Reader) (<-chan error, func() []deregistration) {
 	var mu sync.Mutex
 	var all []deregistration
+	first := make(chan error, 1)
 	go func() {
+		_, err := lines.ReadString('\n')
+		first <- err
 		for n := int64(1); ; n++ {
 			line, err := lines.ReadString('\n')
 			if err != nil {
@@ -204,7 +246,7 @@ func followLog(lines *bufio.Reader) func() []deregistration {
 			}
 		}
 	}()
-	return func() []deregistration {
+	return first, func() []deregistration {
 		mu.Lock()
 		defer mu.Unlock()
 		return slices.Clip(all)

@@ -4,9 +4,12 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"io"
+	"os"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -18,70 +21,137 @@ import (
 // knownToJava is the lowest port of the instances that Java has from the start.
 const knownToJava = 10
 
-// handOver returns the steps of a hand-over, sorted, with their seconds. after is what Nactor has once its
-// connections have ended.
-func handOver(t *testing.T, before, after []*naming.Instance, arrived nacosclient.Registered, input string) (steps []string, left int, err error) {
-	synctest.Test(t, func(t *testing.T) {
-		var mu sync.Mutex
-		phase, began, local := "1", time.Now(), before
-		record := func(side string) func(context.Context, string, naming.Key, *naming.Instance) error {
-			return func(_ context.Context, method string, _ naming.Key, in *naming.Instance) error {
-				mu.Lock()
-				defer mu.Unlock()
-				steps = append(steps, fmt.Sprintf("%s %ds %s %s %d", phase, time.Since(began)/time.Second, side, method, in.Port))
-				return nil
-			}
+// handOverCase has a script of a hand-over. Times are the seconds since Ready.
+type handOverCase struct {
+	before, after []*naming.Instance // in Nactor; after is for when its connections have ended, and defaults to before
+	input         string
+	hangs         bool // the input never ends
+	arrived       nacosclient.Registered
+	arriveAt      int
+	route         Route
+	switchAt      int              // if not zero, when the route becomes RouteToJava
+	closed        map[string]error // by port, from Ready on
+
+	want     []string // sorted; phase 1 precedes Ready
+	wantLeft int
+	wantErr  bool
+}
+
+func (c handOverCase) run(t *testing.T) {
+	var mu sync.Mutex
+	var steps []string
+	phase, began, local := 1, time.Now(), c.before
+	now := func() int { return int(time.Since(began) / time.Second) }
+	record := func(step ...any) {
+		mu.Lock()
+		defer mu.Unlock()
+		steps = append(steps, strings.TrimSpace(fmt.Sprintln(append([]any{phase, fmt.Sprint(now(), "s")}, step...)...)))
+	}
+	write := func(side string) func(context.Context, string, naming.Key, *naming.Instance) error {
+		return func(_ context.Context, method string, _ naming.Key, in *naming.Instance) error {
+			record(side, method, in.Port)
+			return nil
 		}
-		left, err = BridgeHandover{
-			Local: func(context.Context) (map[naming.Key][]*naming.Instance, error) {
-				return map[naming.Key][]*naming.Instance{shop: local}, nil
-			},
-			Registered: func(context.Context) (nacosclient.Registered, error) { return arrived, nil },
-			WriteLocal: record("Nactor"), WriteJava: record("Java"),
-			Beat: func(_ context.Context, _ naming.Key, in *naming.Instance) (bool, error) {
-				return in.Port >= knownToJava, nil
-			},
-			Ready:    func() { phase, began = "2", time.Now() },
-			SendAway: func(context.Context) error { local = after; return nil },
-			Warn:     func(error) {},
-			Input:    bufio.NewReader(strings.NewReader(input)),
-		}.Run(t.Context())
-	})
-	slices.Sort(steps)
-	return steps, left, err
-}
-
-func TestBridgeHandoverEndsOnlyWhatIsAccountedFor(t *testing.T) {
-	arrives, deregisters, sendsHeartbeats, late := direct(1, "127.0.0.1"), direct(2, "127.0.0.2"), online(3), online(4)
-	all := []*naming.Instance{arrives, deregisters, sendsHeartbeats, late}
-	log := fmt.Sprintf("\nINFO Client remove for service Service{namespace='%s', group='%s', name='%s', ephemeral=true, revision=3}, 2_127.0.0.2_2\n"+
-		"WARN remove instance from non-exist client: 127.0.0.1:3#true\n", shop.Namespace, shop.Group, shop.Name)
-	steps, left, err := handOver(t, all, all, nacosclient.Registered{shop: {arrives.Addr(): {"2_127.0.0.1_2"}}}, log)
-	if want := []string{"2 0s Nactor DELETE 2", "2 0s Nactor DELETE 3", "2 2s Nactor DELETE 1"}; err != nil || left != 1 || !slices.Equal(steps, want) {
-		t.Errorf("got %q with %d left, %v; want %q with 1", steps, left, err, want)
+	}
+	var input io.Reader = strings.NewReader(c.input)
+	if c.hangs {
+		r, w := io.Pipe()
+		defer w.Close()
+		input = r
+	}
+	left, err := BridgeHandover{
+		Local: func(context.Context) (map[naming.Key][]*naming.Instance, error) {
+			return map[naming.Key][]*naming.Instance{shop: local}, nil
+		},
+		Registered: func(context.Context) (nacosclient.Registered, error) {
+			if now() < c.arriveAt {
+				return nil, nil
+			}
+			return c.arrived, nil
+		},
+		WriteLocal: write("Nactor"), WriteJava: write("Java"),
+		Beat: func(_ context.Context, _ naming.Key, in *naming.Instance) (bool, error) {
+			return in.Port >= knownToJava, nil
+		},
+		Ready: func() { phase, began = 2, time.Now() },
+		Route: func(context.Context) Route {
+			if c.switchAt > 0 && now() >= c.switchAt {
+				return RouteToJava
+			}
+			return c.route
+		},
+		SendAway: func(context.Context) error {
+			if record("away"); c.after != nil {
+				local = c.after
+			}
+			return nil
+		},
+		Warn: func(err error) {
+			if err != nil {
+				record("warning")
+			}
+		},
+		Input: bufio.NewReader(input),
+	}.Run(withPorts(t.Context(), func(port string) error {
+		if phase == 1 && port != "9" {
+			return nil
+		}
+		return c.closed[port]
+	}))
+	if slices.Sort(steps); (err != nil) != c.wantErr || left != c.wantLeft || !slices.Equal(steps, c.want) {
+		t.Errorf("got %q with %d left, %v; want %q with %d", steps, left, err, c.want, c.wantLeft)
 	}
 }
 
-func TestBatchIsWithdrawnOnlyAsAWhole(t *testing.T) {
-	stopped, sibling, other := connected(1, "batch"), connected(2, "batch"), connected(3, "other")
-	got := withdrawn([]*naming.Instance{stopped, sibling, other}, []*naming.Instance{sibling})
-	if !slices.Equal(got, []*naming.Instance{other}) {
-		t.Errorf("got %v, want only the instance of the other client", got)
-	}
-}
-
-func TestBridgeHandoverCarriesTheStateOf1xClients(t *testing.T) {
+func TestBridgeHandover(t *testing.T) {
+	list := func(all ...*naming.Instance) []*naming.Instance { return all }
 	disabled := func(in *naming.Instance) *naming.Instance {
 		in.Enabled = false
 		return in
 	}
-	before := []*naming.Instance{online(1), disabled(online(2)), online(3), online(4), disabled(local(6)), disabled(online(knownToJava))}
-	after := []*naming.Instance{online(1), disabled(online(2)), disabled(online(3)), online(5)}
-	steps, _, err := handOver(t, before, after, nil, "\n")
-	if want := []string{"1 0s Java POST 2", "2 0s Java DELETE 4", "2 0s Java POST 3", "2 0s Java POST 5"}; err != nil || !slices.Equal(steps, want) {
-		t.Errorf("got %q, %v; want %q", steps, err, want)
-	}
-	if steps, _, err := handOver(t, before[:1], after, nil, ""); err == nil || steps != nil {
-		t.Errorf("without a line of input: %q, %v", steps, err)
+	deregistrations := fmt.Sprintf("INFO Client remove for service Service{namespace='%s', group='%s', name='%s', ephemeral=true, revision=3}, 2_127.0.0.2_2\n"+
+		"WARN remove instance from non-exist client: 127.0.0.1:3#true\n", shop.Namespace, shop.Group, shop.Name)
+	batch := list(connected(1, "1_127.0.0.1_1"), connected(2, "1_127.0.0.1_1"))
+	first := nacosclient.Registered{shop: {online(1).Addr(): {"2_127.0.0.1_2"}}}
+	for name, c := range map[string]handOverCase{
+		"only what is accounted for ends": {
+			before: list(local(1), direct(2, "127.0.0.2"), online(3), online(4)), input: "\n" + deregistrations, arrived: first,
+			want: []string{"2 0s Nactor DELETE 2", "2 0s Nactor DELETE 3", "2 0s away", "2 2s Nactor DELETE 1"}, wantLeft: 1,
+		},
+		"a provider stops, a pod vanishes, and one was never reachable": {
+			before: list(local(1), local(2), local(9)), input: "\n",
+			closed: map[string]error{"1": syscall.ECONNREFUSED, "2": os.ErrDeadlineExceeded, "9": syscall.ECONNREFUSED},
+			want:   []string{"2 0s Nactor DELETE 1", "2 0s Nactor DELETE 2", "2 0s away"}, wantLeft: 1,
+		},
+		"a batch outlasts one of its ports until its client arrives": {
+			before: batch, input: "\n", closed: map[string]error{"2": syscall.ECONNREFUSED}, arrived: first, arriveAt: 3,
+			want: []string{"2 0s away", "2 4s Nactor DELETE 1"},
+		},
+		"a batch ends with its last port": {
+			before: batch, input: "\n", closed: map[string]error{"1": os.ErrDeadlineExceeded, "2": syscall.ECONNREFUSED},
+			want: []string{"2 0s Nactor DELETE 1", "2 0s away"},
+		},
+		"1.x clients keep their state": {
+			before: list(online(1), disabled(online(2)), online(3), online(4), disabled(local(6))), input: "\n",
+			after: list(online(1), disabled(online(2)), disabled(online(3)), online(5)),
+			want:  []string{"1 0s Java POST 2", "2 0s Java DELETE 4", "2 0s Java POST 3", "2 0s Java POST 5", "2 0s away"}, wantLeft: 4,
+		},
+		"the caller dies after it has switched": {
+			before: list(online(1)), after: list(disabled(online(1))), route: RouteToNactor, switchAt: 3,
+			want: []string{"2 8s Java POST 1", "2 8s away"}, wantLeft: 1,
+		},
+		"the caller's connection hangs":             {hangs: true, route: RouteToNactor, switchAt: 60, want: []string{"2 65s away"}},
+		"the caller dies before it has switched":    {before: list(online(1)), route: RouteToNactor, wantErr: true},
+		"the caller dies, and the route is unknown": {before: list(online(1)), wantErr: true},
+		"a rerun before the switch replaces what the first run has registered": {
+			before: list(online(knownToJava)), route: RouteToNactor, input: "\n",
+			want: []string{"1 0s Java POST 10", "2 0s away"}, wantLeft: 1,
+		},
+		"a rerun after the switch leaves alone what has arrived": {
+			before: list(disabled(online(knownToJava)), online(knownToJava+1)), after: []*naming.Instance{}, route: RouteToJava, input: "\n",
+			want: []string{"1 0s warning", "2 0s away"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) { synctest.Test(t, c.run) })
 	}
 }

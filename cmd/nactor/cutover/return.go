@@ -18,6 +18,7 @@ import (
 	"nactor/internal/progress"
 	"nactor/internal/sys/files"
 	"nactor/internal/sys/firewall"
+	"nactor/internal/sys/network"
 )
 
 // rollback is one run of nactor upgrade return.
@@ -36,7 +37,7 @@ type rollback struct {
 
 	// For the [handover], from the start of Java.
 	saved     map[naming.Key][]*naming.Instance
-	listening map[string]bool
+	ports     network.Ports
 	namingLog *namingLog
 }
 
@@ -255,7 +256,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	defer stop()
 	if r.Firewall {
 		r.saved, _ = decodeInstances(os.ReadFile(path(r.Home, lastInstancesFile))) // the next step reports the error
-		probing.Go(func() { r.listening = findListening(ctx, r.saved) })
+		probing.Go(func() { r.ports.Probe(ctx, hostPorts(r.saved), false) })
 	}
 	var failure error
 	err = r.Poll(ctx, 250*time.Millisecond, func() error {

@@ -70,7 +70,7 @@ func (r *rollback) handOver(ctx context.Context) (unseen []string) {
 	if r.copies == nil {
 		return nil
 	}
-	h := handover{saved: r.saved, copies: r.copies, deregistrations: r.deregistrations, listening: r.listening}
+	h := handover{saved: r.saved, copies: r.copies, deregistrations: r.deregistrations, ports: r.ports}
 	h.registered = func(ctx context.Context) (nacosclient.Registered, error) {
 		return r.java.SyncAPI(r.version).Registered(ctx, func(id string) bool { return !strings.Contains(id, ownSource.String()) })
 	}

@@ -26,7 +26,7 @@ type handover struct {
 	saved           map[naming.Key][]*naming.Instance                     // also those without a copy
 	registered      func(context.Context) (nacosclient.Registered, error) // by the other clients
 	deregistrations func() []deregistration
-	listening       map[string]bool // see [findListening]
+	ports           network.Ports // probed before the clients have left
 
 	mu     sync.Mutex // guards the rest
 	copies *ephemeralCopies
@@ -56,8 +56,7 @@ func (h *handover) run(ctx context.Context) (unseen []string) {
 	})
 	watchers.Go(func() {
 		for ctx.Err() == nil {
-			dialed := h.endStopped(ctx)
-			_ = wake.Sleep(ctx, max(copyInterval, time.Duration(dialed)*network.ProbeInterval)) // the loop checks ctx
+			_ = wake.Sleep(ctx, h.endStopped(ctx)) // the loop checks ctx
 		}
 	})
 
@@ -171,20 +170,4 @@ func addTo[K, V comparable](sets map[K]map[V]bool, key K, value V) {
 		sets[key] = map[V]bool{}
 	}
 	sets[key][value] = true
-}
-
-func (h *handover) endStopped(ctx context.Context) (dialed int) {
-	addresses := map[string]bool{}
-	h.mu.Lock()
-	for _, instances := range h.copies.held {
-		for _, in := range instances {
-			if h.listening[hostPort(in)] {
-				addresses[hostPort(in)] = true
-			}
-		}
-	}
-	h.mu.Unlock()
-	stopped := findRefusing(ctx, addresses)
-	h.end(func(_ naming.Key, in *naming.Instance) bool { return stopped[hostPort(in)] })
-	return len(addresses)
 }

@@ -14,6 +14,7 @@ import (
 
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
+	"nactor/internal/sys/network"
 )
 
 func copiesOf(all map[naming.Key][]*naming.Instance, ended func(*naming.Instance)) *ephemeralCopies {
@@ -146,7 +147,7 @@ func TestEndOfCopies(t *testing.T) {
 					}
 					return all
 				}
-				if unseen := h.run(t.Context()); !maps.Equal(endedAt, tt.want) || len(unseen) != tt.wantUnreturned {
+				if unseen := h.run(withPorts(t.Context(), allOpen)); !maps.Equal(endedAt, tt.want) || len(unseen) != tt.wantUnreturned {
 					t.Errorf("the copies ended at %v, and %v are reported; want %v, and %d", endedAt, unseen, tt.want, tt.wantUnreturned)
 				}
 			})
@@ -154,29 +155,23 @@ func TestEndOfCopies(t *testing.T) {
 	}
 }
 
-func TestCopyOfStoppedProviderEnds(t *testing.T) {
-	var listeners []net.Listener
-	var all []*naming.Instance
-	for range 3 {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		listeners, all = append(listeners, l), append(all, online(l.Addr().(*net.TCPAddr).Port))
-	}
-	const neverReachable, stopped = 0, 1
-	listeners[neverReachable].Close()
-	var ended []*naming.Instance
-	h := handover{
-		copies:    copiesOf(map[naming.Key][]*naming.Instance{shop: all}, func(in *naming.Instance) { ended = append(ended, in) }),
-		listening: findListening(t.Context(), map[naming.Key][]*naming.Instance{shop: all}),
-	}
-	listeners[stopped].Close()
-	if h.endStopped(t.Context()); !slices.Equal(ended, all[stopped:stopped+1]) {
-		t.Errorf("the copies of %v have ended, want only that of %v", ended, all[stopped])
-	}
+// dialing is a network on which a function gives the outcome of each connection.
+type dialing struct {
+	network.Simulated
+	outcome func(port string) error
 }
+
+func (d dialing) DialContext(_ context.Context, _, address string) (net.Conn, error) {
+	conn, _ := net.Pipe()
+	_, port, _ := net.SplitHostPort(address)
+	return conn, d.outcome(port)
+}
+
+func withPorts(ctx context.Context, outcome func(port string) error) context.Context {
+	return network.With(ctx, network.Network{Simulated: dialing{outcome: outcome}})
+}
+
+func allOpen(string) error { return nil }
 
 func TestNamingLog(t *testing.T) {
 	const removal = "2027-01-02 21:35:32,479 INFO Client remove for service " +

@@ -2,43 +2,34 @@ package cutover
 
 import (
 	"context"
-	"maps"
 	"net"
 	"strconv"
-	"syscall"
+	"time"
 
 	"nactor/internal/naming"
-	"nactor/internal/sys/errno"
-	"nactor/internal/sys/network"
 )
 
-// No server learns of a provider that stops during the pause. Its port shows that: it refuses connections,
-// and did not when the pause began. A refusal alone may come from a firewall, and a timeout from overload.
+// No server learns of a provider that stops during the pause. Its port shows that: it accepted a connection
+// when the pause began, and no longer does.
 
 func hostPort(in *naming.Instance) string { return net.JoinHostPort(in.IP, strconv.Itoa(in.Port)) }
 
-// findListening returns the addresses of the instances that accept a connection.
-func findListening(ctx context.Context, saved map[naming.Key][]*naming.Instance) map[string]bool {
+func hostPorts(all map[naming.Key][]*naming.Instance) map[string]bool {
 	addresses := map[string]bool{}
-	for _, instances := range saved {
+	for _, instances := range all {
 		for _, in := range instances {
 			addresses[hostPort(in)] = true
 		}
 	}
-	return dialAll(ctx, addresses, func(err error) bool { return err == nil })
+	return addresses
 }
 
-func findRefusing(ctx context.Context, addresses map[string]bool) map[string]bool {
-	return dialAll(ctx, addresses, func(err error) bool { return errno.Is(err, syscall.ECONNREFUSED) })
-}
-
-// dialAll connects to each address once, and returns those with a selected result.
-func dialAll(ctx context.Context, addresses map[string]bool, selected func(error) bool) map[string]bool {
-	found := map[string]bool{}
-	for address, err := range network.Probe(ctx, maps.Keys(addresses), copyInterval) {
-		if selected(err) {
-			found[address] = true
-		}
-	}
-	return found
+// endStopped ends the copies whose ports have closed, and returns the pause before the next call.
+func (h *handover) endStopped(ctx context.Context) time.Duration {
+	h.mu.Lock()
+	addresses := hostPorts(h.copies.held)
+	h.mu.Unlock()
+	pause := h.ports.Probe(ctx, addresses, true)
+	h.end(func(_ naming.Key, in *naming.Instance) bool { return h.ports.Closed(hostPort(in)) })
+	return pause
 }

@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"os/signal"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -24,6 +27,7 @@ import (
 
 func bridgeHandOverCommand() *cobra.Command {
 	var server cli.Target
+	var balancers []string
 	c := &cobra.Command{
 		Use:   "hand-over NODE...",
 		Short: "Send all clients to the remote Nacos",
@@ -43,9 +47,11 @@ read as Nacos's naming-server.log, which shows the clients that deregister on th
 			}
 			local := cli.NewClient(server.Address())
 			defer local.Close()
-			return handOver(cmd, local, remote)
+			signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // it goes on if its caller is gone
+			return handOver(cmd, local, remote, balancers)
 		},
 	}
+	c.Flags().StringSliceVar(&balancers, "load-balancer", nil, "go on without Enter once these `addresses` have led to Nacos for 5 s")
 	server.AddFlag(c)
 	return c
 }
@@ -53,7 +59,7 @@ read as Nacos's naming-server.log, which shows the clients that deregister on th
 // v1API is a version of Nacos with that API.
 const v1API = "2.0.0"
 
-func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client) error {
+func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client, balancers []string) error {
 	ctx := cmd.Context()
 	var mu sync.Mutex
 	warn := func(err error) {
@@ -92,6 +98,7 @@ func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client) e
 		Warn:       warn,
 		Input:      bufio.NewReader(cmd.InOrStdin()),
 		Ready:      func() { fmt.Fprintln(cmd.OutOrStdout(), "Ready. Send new connections to Nacos, and press Enter.") },
+		Route:      func(ctx context.Context) cutover.Route { return routeOf(ctx, local, balancers) },
 	}.Run(ctx)
 	if err != nil {
 		return err
@@ -103,6 +110,31 @@ func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client) e
 	retry, cancel := context.WithTimeout(ctx, naming.ConnectionGrace)
 	defer cancel()
 	return wake.Retry(retry, time.Second, func() error { return sendAway(retry, local) })
+}
+
+// routeOf connects to each address of a load balancer, and tells the clusters apart by their members.
+func routeOf(ctx context.Context, local *admin.Client, addresses []string) (common cutover.Route) {
+	own, err := local.Members(ctx)
+	if err != nil {
+		return cutover.RouteUnknown
+	}
+	isOwn := func(m admin.Member) bool {
+		return slices.ContainsFunc(own, func(o admin.Member) bool { return o.Address == m.Address })
+	}
+	for i, address := range addresses {
+		node := cli.NewNodeClient(ctx, local.Address, address)
+		members, err := node.Members(ctx)
+		node.Close()
+		route := cutover.RouteToJava
+		if slices.ContainsFunc(members, isOwn) {
+			route = cutover.RouteToNactor
+		}
+		if err != nil || (i > 0 && route != common) {
+			return cutover.RouteUnknown
+		}
+		common = route
+	}
+	return common
 }
 
 // ownInstances implements [cutover.BridgeHandover.Local].

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"nactor/cmd/nactor/cli"
+	"nactor/cmd/nactor/cutover"
 	"nactor/internal/nacosclient/admin"
 )
 
@@ -34,6 +35,36 @@ func TestCopiesAreNotTakenForArrivedClients(t *testing.T) {
 			if addr.Port > 2 {
 				t.Errorf("got %v; want the two applications", got)
 			}
+		}
+	}
+}
+
+func TestRouteOfLoadBalancer(t *testing.T) {
+	cluster := func(member string) string {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			if member == "" {
+				w.WriteHeader(http.StatusForbidden)
+			}
+			fmt.Fprintf(w, `{"code":200,"data":[{"address":%q,"state":"UP"}]}`, member)
+		}))
+		t.Cleanup(s.Close)
+		return s.Listener.Addr().String()
+	}
+	nactor, java, refusing := cluster("nactor-0:8848"), cluster("nacos-0:8848"), cluster("")
+	local := cli.NewAnonymousClient(nactor)
+	defer local.Close()
+	for name, c := range map[string]struct {
+		addresses []string
+		want      cutover.Route
+	}{
+		"before":       {[]string{nactor, nactor}, cutover.RouteToNactor},
+		"after":        {[]string{java, java}, cutover.RouteToJava},
+		"split":        {[]string{nactor, java}, cutover.RouteUnknown},
+		"an error":     {[]string{java, refusing}, cutover.RouteUnknown},
+		"no addresses": {nil, cutover.RouteUnknown},
+	} {
+		if got := routeOf(t.Context(), local, c.addresses); got != c.want {
+			t.Errorf("%s: got route %d, want %d", name, got, c.want)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package bridge
+package network
 
 import (
 	"context"
@@ -7,13 +7,11 @@ import (
 	"os"
 	"syscall"
 	"testing"
-
-	"nactor/internal/sys/network"
 )
 
 // onePort is a network on which every connection has the same outcome.
 type onePort struct {
-	network.Simulated
+	Simulated
 	err error
 }
 
@@ -27,14 +25,14 @@ func TestSilenceOfAllPortsClosesNone(t *testing.T) {
 	for i := range maxSilent + 1 {
 		addresses[fmt.Sprint("127.0.0.1:", i)] = true
 	}
-	ps, p := ports{}, &onePort{}
-	ctx := network.With(t.Context(), network.Network{Simulated: p})
-	ps.probe(ctx, addresses, false)
+	ps, p := Ports{}, &onePort{}
+	ctx := With(t.Context(), Network{Simulated: p})
+	ps.Probe(ctx, addresses, false)
 	p.err = os.ErrDeadlineExceeded
 	for range maxUnanswered {
-		ps.probe(ctx, addresses, true)
+		ps.Probe(ctx, addresses, true)
 	}
-	for address, port := range ps {
+	for address, port := range ps.byAddress {
 		if port.closed {
 			t.Errorf("%s counts as closed", address)
 		}
@@ -43,7 +41,7 @@ func TestSilenceOfAllPortsClosesNone(t *testing.T) {
 
 // someSilent is a network on which only some addresses do not answer.
 type someSilent struct {
-	network.Simulated
+	Simulated
 	silent map[string]bool
 }
 
@@ -60,14 +58,14 @@ func TestSilentPortsCloseWhileTheMovedOnesAnswer(t *testing.T) {
 	for i := range maxSilent + 1 {
 		all[fmt.Sprint("127.0.0.1:", i)], all[fmt.Sprint("127.0.0.2:", i)], stopped[fmt.Sprint("127.0.0.2:", i)] = true, true, true
 	}
-	ps, n := ports{}, &someSilent{}
-	ctx := network.With(t.Context(), network.Network{Simulated: n})
-	ps.probe(ctx, all, false)
+	ps, n := Ports{}, &someSilent{}
+	ctx := With(t.Context(), Network{Simulated: n})
+	ps.Probe(ctx, all, false)
 	n.silent = stopped
 	for range maxUnanswered {
-		ps.probe(ctx, stopped, true)
+		ps.Probe(ctx, stopped, true)
 	}
-	for address, port := range ps {
+	for address, port := range ps.byAddress {
 		if port.closed != stopped[address] {
 			t.Errorf("%s: closed = %t", address, port.closed)
 		}
@@ -77,29 +75,29 @@ func TestSilentPortsCloseWhileTheMovedOnesAnswer(t *testing.T) {
 func TestPortCountsAsClosed(t *testing.T) {
 	var open, refuses, silent error = nil, syscall.ECONNREFUSED, os.ErrDeadlineExceeded
 	for name, c := range map[string]struct {
-		before error
-		stale  bool
-		then   []error
-		want   bool
+		before  error
+		recheck bool
+		then    []error
+		want    bool
 	}{
-		"stopped":                    {open, true, []error{open, refuses}, true},
-		"deleted pod":                {open, true, []error{silent, silent, silent, silent}, true},
-		"lost packets":               {open, true, []error{silent, silent, silent, open, silent}, false},
-		"behind a firewall":          {refuses, true, []error{refuses}, false},
-		"while the remote knows all": {open, false, []error{refuses}, false},
+		"stopped":           {open, true, []error{open, refuses}, true},
+		"deleted pod":       {open, true, []error{silent, silent, silent, silent}, true},
+		"lost packets":      {open, true, []error{silent, silent, silent, open, silent}, false},
+		"behind a firewall": {refuses, true, []error{refuses}, false},
+		"without recheck":   {open, false, []error{refuses}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			const address = "127.0.0.1:80"
-			ps, p := ports{}, &onePort{err: c.before}
-			ctx := network.With(t.Context(), network.Network{Simulated: p})
-			ps.probe(ctx, map[string]bool{address: true}, false)
+			ps, p := Ports{}, &onePort{err: c.before}
+			ctx := With(t.Context(), Network{Simulated: p})
+			ps.Probe(ctx, map[string]bool{address: true}, false)
 			for _, p.err = range c.then {
-				if ps[address].closed {
+				if ps.Closed(address) {
 					t.Fatal("it counts as closed too early")
 				}
-				ps.probe(ctx, map[string]bool{address: true}, c.stale)
+				ps.Probe(ctx, map[string]bool{address: true}, c.recheck)
 			}
-			if got := ps[address].closed; got != c.want {
+			if got := ps.Closed(address); got != c.want {
 				t.Errorf("closed = %t, want %t", got, c.want)
 			}
 		})
