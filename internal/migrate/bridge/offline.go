@@ -138,7 +138,7 @@ func (f *offlineSync) push(ctx context.Context, key naming.Key, m services.Misma
 	}
 	in := *m.Remote
 	in.Enabled, in.Ephemeral = m.Local.Enabled, service == nil || persistentByPart(service.Instances)[instancePart(&in)] == nil
-	return api.WriteInstance(ctx, http.MethodPut, key, &in)
+	return api.WriteInstance(failIfHeld(ctx), http.MethodPut, key, &in)
 }
 
 func ephemeralDifference(key naming.Key, m services.Mismatch, note string) Difference {

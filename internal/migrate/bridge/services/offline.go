@@ -66,14 +66,16 @@ func (o *Offline) Compare(now naming.Instant, view *naming.View, all []*naming.I
 		if !local.Ephemeral {
 			continue
 		}
-		// A registration does not end an override, so neither does an application's move.
+		// A registration does not end an override, so neither does an application's move. Only an operator's
+		// change that is still to be pushed does.
+		override := view.Overrides[addr]
 		if seen.mirrored != local.Client.IsMirror() || len(online(remotes)) < len(remotes) {
-			seen.offline, seen.mirrored = false, local.Client.IsMirror()
+			broughtOnline := override.SetsEnabled() && override.Enabled
+			seen.offline, seen.mirrored = seen.offline && broughtOnline, local.Client.IsMirror()
 		}
 		if local.Enabled == remote.Enabled {
 			seen.offline = !local.Enabled
 		}
-		override := view.Overrides[addr]
 		bothOnline := local.Enabled && remote.Enabled
 		seen.drained = override.Offline() || seen.drained && !bothOnline
 		if !seen.differs || seen.localEnabled != local.Enabled || seen.remoteEnabled != remote.Enabled {

@@ -52,6 +52,7 @@ func TestOffline(t *testing.T) {
 		{"offline remotely wins without a past", "o+/-", Pull},
 		{"offline locally wins without a past", "o-/+", Push},
 		{"an offline application migrates", "m-/- +/-", Pull},
+		{"and was brought online before the remote could follow", "m-/- o+/-", Push},
 		{"an offline application moves back", "o-/- mo-/+", Push},
 		{"and is still registered locally", "o-/- o-/-+", Push},
 		{"a new process registers as offline beside the old one", "m+/+ -/+-", NoFix},
