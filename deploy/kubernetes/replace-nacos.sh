@@ -407,7 +407,7 @@ check() {
     [ -z "$ip" ] || [ "${DROP_POD_NAMES:-}" = true ] ||
         die "${ip#*.} is not headless, so the switch would end names such as $ip. Once all applications use ${ip#*.}, set DROP_POD_NAMES=true. Nothing was changed"
 }
-check_image() { [[ $(nactor bridge hand-over --help) = *--load-balancer* ]] || die "Nactor's image is older than this script: install one of the same version"; }
+check_image() { [[ $(nactor bridge start --help) = *--hand-over* ]] || die "Nactor's image is older than this script: install one of the same version"; }
 check_port_9849() {
     # shellcheck disable=SC2046
     kube exec "$via" -c nactor -- sh -c 'for ip; do
@@ -686,9 +686,7 @@ copy_health_checks() {
 }
 
 copy_settings() {
-    configured | jq -c "$JQ"'key as $key | (select(.configured) | {path: "/v1/ns/service", query}), '"$CLUSTERS"',
-        (.listed[] | select(.override) | {path: "/v1/ns/instance", query: ($key + address + {ephemeral, weight, enabled, metadata: (.override.metadata // {})})}) |
-        .method = "PUT"' | to_nacos "the service settings and overrides"
+    configured | jq -c "$JQ"'(select(.configured) | {method: "PUT", path: "/v1/ns/service", query}), '"$CLUSTERS" | to_nacos "the service settings"
     dump switches | jq -c '{entry, value: (if .entry == "pushVersion" then .value | split(",")[] else .value end), debug: false} |
         {method: "PUT", path: "/v1/ns/operator/switches", query: .}' | to_nacos "the switches"
 }
@@ -823,7 +821,7 @@ back() {
         check_database
         warm_up
         copy_health_checks
-        start_bridge --services '*'
+        start_bridge --hand-over --services '*'
         await_copied 900 local
         copy_settings
         compare_lists "$ips" '.ip, .port, .weight + 0, (.metadata // {} | del(."nactor.bridge"))'
@@ -833,7 +831,7 @@ back() {
     elif [ "$phase" = returning ]; then # a pod of Nacos may have restarted since
         await_hand_over
         await 900 "the pods of $nacos to form a cluster" has_started
-        start_bridge --services '*'
+        start_bridge --hand-over --services '*'
         await_copied 180 local
     fi
     if [ "$phase" = returning ]; then

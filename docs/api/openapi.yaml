@@ -9297,6 +9297,7 @@ components:
         grpcTls: {type: boolean, description: Whether the remote gRPC port requires TLS.}
         mergePersistent: {type: boolean, description: Syncs persistent instances like configs.}
         takeOver: {type: boolean, description: Keeps the values that the remote server lists as overrides when an application first registers here.}
+        handOver: {type: boolean, description: Leaves the overrides of instances that move to the remote server to `nactor bridge hand-over`.}
         namespaces: {type: array, items: {type: string}, description: Limits the bridge to these; `*` is a wildcard.}
         groups: {type: array, items: {type: string}}
         services: {type: array, items: {type: string}}
@@ -9375,6 +9376,7 @@ components:
         services: {type: array, items: {type: string}}
         mergePersistent: {type: boolean}
         takeOver: {type: boolean}
+        handOver: {type: boolean}
         leader: {type: string, description: 'Address of the bridge leader, which has the full status. Omitted if it is this node.'}
         version: {type: string, description: Version that the remote server reports.}
         problem: {type: string, description: Why the two sides are out of sync. Omitted if they are in sync.}

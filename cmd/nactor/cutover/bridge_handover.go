@@ -14,6 +14,7 @@ import (
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/sys/network"
+	"nactor/internal/sys/wake"
 )
 
 // BridgeHandover sees clients from a running Nactor to a Java that a bridge fills. The bridge's copies last as
@@ -25,6 +26,10 @@ type BridgeHandover struct {
 	Expires bool
 	// Registered returns what applications have registered in Java.
 	Registered func(context.Context) (nacosclient.Registered, error)
+
+	// Overrides returns Nactor's. CopyOverride gives Java the values that Nactor lists for an instance, if any.
+	Overrides    func(context.Context) (Overrides, error)
+	CopyOverride func(context.Context, Overridden) error
 
 	WriteLocal, WriteJava func(ctx context.Context, method string, key naming.Key, in *naming.Instance) error
 	// Beat sends Java a heartbeat, and reports whether it has the instance.
@@ -55,6 +60,10 @@ const (
 	switchTimeout = 10 * time.Second
 	// switchLag is how much later it may switch for other machines.
 	switchLag = 5 * time.Second
+	// leaveTimeout is when Nactor has ended the connections that it has sent away. Some SDKs wait for that.
+	leaveTimeout = 12 * time.Second
+
+	parallelWrites = 8
 )
 
 // Run sends the clients away, and deregisters each instance once its client has arrived, deregistered it or stopped.
@@ -64,9 +73,16 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the instances: %w", err)
 	}
+	overrides, err := b.Overrides(ctx)
+	if err != nil {
+		return 0, fmt.Errorf("read the overrides: %w", err)
+	}
+	if err := b.copyOverrides(ctx, overrides.owned(before)); err != nil {
+		return 0, err
+	}
 	var ports network.Ports
 	ports.Probe(ctx, hostPorts(before), false)
-	writes := &writer{slots: make(chan struct{}, 8), warn: b.Warn}
+	writes := &writer{slots: make(chan struct{}, parallelWrites), warn: b.Warn}
 	inJava := b.prepareJava(ctx, writes, before)
 	b.Ready()
 	firstLine, deregistrations := followInput(b.Input)
@@ -74,6 +90,10 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 		return 0, err
 	}
 	b.Warn(b.SendAway(ctx))
+	leaving, stop := context.WithTimeout(ctx, leaveTimeout)
+	defer stop()
+	var repeating sync.WaitGroup
+	repeating.Go(func() { b.Warn(b.repeatOverrides(ctx, overrides)) })
 	saved, err := b.Local(ctx)
 	if err != nil {
 		b.Warn(fmt.Errorf("read the latest instances: %w", err))
@@ -85,13 +105,20 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	h.copies = &ephemeralCopies{held: maps.Clone(saved)}
 	h.copies.publish = func(key naming.Key, rest []*naming.Instance) {
 		for _, in := range withdrawn(h.copies.held[key], rest) {
-			writes.start(key, in, func() error { return b.WriteLocal(ctx, http.MethodDelete, key, in) })
+			// A deregistration has no effect while the client is still connected.
+			mayBeConnected := in.Client != nil && !h.back[registrant{key, clientID(in)}]
+			repeating.Go(func() {
+				for again := true; again; again = mayBeConnected && wake.Sleep(leaving, copyInterval) == nil {
+					writes.start(key, in, func() error { return b.WriteLocal(ctx, http.MethodDelete, key, in) })
+				}
+			})
 		}
 	}
 	// Nothing ends by time, because a client that has yet to arrive may have its own timeouts, or be connected again.
 	wait, cancel := context.WithTimeout(ctx, naming.ConnectionGrace-time.Second)
 	defer cancel()
 	h.run(wait)
+	repeating.Wait()
 	writes.Wait()
 	for _, instances := range h.copies.held {
 		left += len(instances)

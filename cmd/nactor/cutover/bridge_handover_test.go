@@ -3,6 +3,7 @@ package cutover
 import (
 	"bufio"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -18,16 +19,21 @@ import (
 	"nactor/internal/naming"
 )
 
-// knownToJava is the lowest port of the instances that Java has from the start.
-const knownToJava = 10
+const (
+	persistentPort = 7
+	rejectedPort   = 8  // its override
+	knownToJava    = 10 // the lowest port of the instances that Java has from the start
+)
 
 // handOverCase has a script of a hand-over. Times are the seconds since Ready.
 type handOverCase struct {
 	before, after []*naming.Instance // in Nactor; after is for when its connections have ended, and defaults to before
+	overrides     [2]map[int]string  // by port, likewise
 	input         string
 	hangs         bool // the input never ends
 	arrived       nacosclient.Registered
 	arriveAt      int
+	leaveAt       int // until then, Nactor ignores deregistrations
 	route         Route
 	switchAt      int              // if not zero, when the route becomes RouteToJava
 	closed        map[string]error // by port, from Ready on
@@ -40,7 +46,9 @@ type handOverCase struct {
 func (c handOverCase) run(t *testing.T) {
 	var mu sync.Mutex
 	var steps []string
+	var deleted sync.Map
 	phase, began, local := 1, time.Now(), c.before
+	overrides := c.overrides[0]
 	now := func() int { return int(time.Since(began) / time.Second) }
 	record := func(step ...any) {
 		mu.Lock()
@@ -49,6 +57,14 @@ func (c handOverCase) run(t *testing.T) {
 	}
 	write := func(side string) func(context.Context, string, naming.Key, *naming.Instance) error {
 		return func(_ context.Context, method string, _ naming.Key, in *naming.Instance) error {
+			if side == "Nactor" {
+				if now() < c.leaveAt {
+					return nil
+				}
+				if _, repeated := deleted.LoadOrStore(in, true); repeated {
+					return nil
+				}
+			}
 			record(side, method, in.Port)
 			return nil
 		}
@@ -69,6 +85,20 @@ func (c handOverCase) run(t *testing.T) {
 			}
 			return c.arrived, nil
 		},
+		Overrides: func(context.Context) (Overrides, error) {
+			all := Overrides{}
+			for port, text := range overrides {
+				all[Overridden{shop, online(port).Addr(), port != persistentPort}] = text
+			}
+			return all, nil
+		},
+		CopyOverride: func(_ context.Context, o Overridden) error {
+			if o.Port == rejectedPort {
+				return errors.New("rejected")
+			}
+			record("override", o.Port)
+			return nil
+		},
 		WriteLocal: write("Nactor"), WriteJava: write("Java"),
 		Beat: func(_ context.Context, _ naming.Key, in *naming.Instance) (bool, error) {
 			return in.Port >= knownToJava, nil
@@ -81,6 +111,7 @@ func (c handOverCase) run(t *testing.T) {
 			return c.route
 		},
 		SendAway: func(context.Context) error {
+			overrides = c.overrides[1]
 			if record("away"); c.after != nil {
 				local = c.after
 			}
@@ -123,6 +154,10 @@ func TestBridgeHandover(t *testing.T) {
 			closed: map[string]error{"1": syscall.ECONNREFUSED, "2": os.ErrDeadlineExceeded, "9": syscall.ECONNREFUSED},
 			want:   []string{"2 0s Nactor DELETE 1", "2 0s Nactor DELETE 2", "2 0s away"}, wantLeft: 1,
 		},
+		"a provider stops before Nactor has ended its connection": {
+			before: list(local(1)), input: "\n", closed: map[string]error{"1": syscall.ECONNREFUSED}, leaveAt: 11,
+			want: []string{"2 0s away", "2 11s Nactor DELETE 1"},
+		},
 		"a batch outlasts one of its ports until its client arrives": {
 			before: batch, input: "\n", closed: map[string]error{"2": syscall.ECONNREFUSED}, arrived: first, arriveAt: 3,
 			want: []string{"2 0s away", "2 4s Nactor DELETE 1"},
@@ -131,6 +166,15 @@ func TestBridgeHandover(t *testing.T) {
 			before: batch, input: "\n", closed: map[string]error{"1": os.ErrDeadlineExceeded, "2": syscall.ECONNREFUSED},
 			want: []string{"2 0s Nactor DELETE 1", "2 0s away"},
 		},
+		"overrides are copied, and again if they change": {
+			before: list(local(1), local(2), local(3), local(4)), after: list(local(1)), input: "\n",
+			overrides: [2]map[int]string{{1: "same", 2: "old", 3: "reset", 5: "moved", persistentPort: "same"}, {1: "same", 2: "new", 4: "new", 5: "moved", persistentPort: "same"}},
+			want: []string{
+				"1 0s override 1", "1 0s override 2", "1 0s override 3", "1 0s override 7",
+				"2 0s away", "2 0s override 2", "2 0s override 3", "2 0s override 4",
+			}, wantLeft: 1,
+		},
+		"nobody moves without an override": {before: list(local(rejectedPort)), overrides: [2]map[int]string{{rejectedPort: "a"}}, input: "\n", wantErr: true},
 		"1.x clients keep their state": {
 			before: list(online(1), disabled(online(2)), online(3), online(4), disabled(local(6))), input: "\n",
 			after: list(online(1), disabled(online(2)), disabled(online(3)), online(5)),

@@ -69,7 +69,7 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 			all = slices.DeleteFunc(all, func(in *naming.Instance) bool { return services.HasMark(in.Metadata, s.mark) })
 			rules[key] = f.rules[key]
 			if rules[key] == nil {
-				rules[key] = &services.Offline{}
+				rules[key] = &services.Offline{HandOver: s.settings.HandOver}
 			}
 			view := s.cfg.Views.View(key)
 			mismatches, recent := rules[key].Compare(s.cfg.Clock.Now(), view, all)

@@ -25,6 +25,8 @@ type Settings struct {
 	MergePersistent bool `json:"mergePersistent,omitempty"`
 	// TakeOver expects running applications to move here, and the remote to be switched off.
 	TakeOver bool `json:"takeOver,omitempty"`
+	// HandOver expects them to move to the remote, which gets their overrides beforehand.
+	HandOver bool `json:"handOver,omitempty"`
 
 	// Patterns that select what to sync, with * as a wildcard. An empty list selects everything.
 	Namespaces []string `json:"namespaces,omitempty"`

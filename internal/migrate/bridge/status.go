@@ -24,6 +24,7 @@ type Status struct {
 
 	MergePersistent bool `json:"mergePersistent,omitempty"`
 	TakeOver        bool `json:"takeOver,omitempty"`
+	HandOver        bool `json:"handOver,omitempty"`
 
 	Leader  string `json:"leader,omitempty"`  // address of the leader; "" for this node
 	Version string `json:"version,omitempty"` // of the remote
@@ -66,6 +67,7 @@ func (b *Bridge) Status(leader string) (Status, error) {
 
 		MergePersistent: settings.MergePersistent,
 		TakeOver:        settings.TakeOver,
+		HandOver:        settings.HandOver,
 	}
 	if settings.TakeOver {
 		out.RegistrationsProblem = b.registrationsProblem()

@@ -100,7 +100,7 @@ to the instances' ports, in order to drop those that stop on the way.`,
 			if err := c.StartBridge(cmd.Context(), opts); err != nil {
 				return err
 			}
-			if opts.MergePersistent || opts.TakeOver {
+			if opts.MergePersistent || opts.TakeOver || opts.HandOver {
 				if err := checkMode(cmd.Context(), c, opts); err != nil {
 					return err
 				}
@@ -117,6 +117,7 @@ to the instances' ports, in order to drop those that stop on the way.`,
 	f.BoolVar(&preview, "dry-run", false, "show what would be synced, without changing anything")
 	f.BoolVar(&preview, "preview", false, "same as --dry-run")
 	f.BoolVar(&opts.MergePersistent, "merge-persistent", false, "sync persistent instances like configs")
+	f.BoolVar(&opts.HandOver, "hand-over", false, "leave the overrides of instances that move there to bridge hand-over")
 	f.BoolVar(&opts.TakeOver, "take-over", false, "keep operators' edits of instances that move here")
 	f.StringSliceVar(&opts.Namespaces, "namespaces", nil, "sync only these `namespaces`, by ID or name (comma-separated; * is a wildcard)")
 	f.StringSliceVar(&opts.Groups, "groups", nil, "sync only these `groups`")

@@ -31,11 +31,12 @@ func bridgeHandOverCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "hand-over NODE...",
 		Short: "Send all clients to the remote Nacos",
-		Long: `For a rollback behind a load balancer, with the addresses of all Nacos 2.x nodes. Once
-it prints "Ready", switch the load balancer and press Enter. It then ends all client
-connections, and deregisters each instance here as soon as its client has reached Nacos
-or stopped, so that its copy hides no change there. Further lines of standard input are
-read as Nacos's naming-server.log, which shows the clients that deregister on the way.`,
+		Long: `For a rollback behind a load balancer, with the addresses of all Nacos 2.x nodes. Start
+the bridge with --hand-over. This command copies the overrides. Once it prints "Ready",
+switch the load balancer and press Enter. It then ends all client connections, and
+deregisters each instance here as soon as its client has reached Nacos or stopped, so
+that its copy hides no change there. Further lines of standard input are read as Nacos's
+naming-server.log, which shows the clients that deregister on the way.`,
 		Example: "  nactor bridge hand-over 10.0.0.1:8848 10.0.0.2:8848 10.0.0.3:8848",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, addresses []string) error {
@@ -73,7 +74,7 @@ func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client, b
 	if err != nil {
 		return err
 	}
-	here := local.SyncAPI(v1API)
+	here, there := local.SyncAPI(v1API), remote[0].SyncAPI(state.Version)
 	switches, err := here.Switches(ctx)
 	if err != nil {
 		return local.WithLoginHint(err)
@@ -90,15 +91,17 @@ func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client, b
 		Registered: func(ctx context.Context) (api.Registered, error) {
 			return registeredByApplications(ctx, remote, member, state.Version)
 		},
-		Expires:    switches.HealthCheckEnabled,
-		WriteLocal: here.WriteInstance,
-		WriteJava:  remote[0].SyncAPI(state.Version).WriteInstance,
-		Beat:       nacos.Of(remote[0].Client).Beat,
-		SendAway:   func(ctx context.Context) error { return sendAway(ctx, local) },
-		Warn:       warn,
-		Input:      bufio.NewReader(cmd.InOrStdin()),
-		Ready:      func() { fmt.Fprintln(cmd.OutOrStdout(), "Ready. Send new connections to Nacos, and press Enter.") },
-		Route:      func(ctx context.Context) cutover.Route { return routeOf(ctx, local, balancers) },
+		Overrides:    func(ctx context.Context) (cutover.Overrides, error) { return readOverrides(ctx, local) },
+		CopyOverride: func(ctx context.Context, o cutover.Overridden) error { return copyOverride(ctx, local, there, o) },
+		Expires:      switches.HealthCheckEnabled,
+		WriteLocal:   here.WriteInstance,
+		WriteJava:    there.WriteInstance,
+		Beat:         nacos.Of(remote[0].Client).Beat,
+		SendAway:     func(ctx context.Context) error { return sendAway(ctx, local) },
+		Warn:         warn,
+		Input:        bufio.NewReader(cmd.InOrStdin()),
+		Ready:        func() { fmt.Fprintln(cmd.OutOrStdout(), "Ready. Send new connections to Nacos, and press Enter.") },
+		Route:        func(ctx context.Context) cutover.Route { return routeOf(ctx, local, balancers) },
 	}.Run(ctx)
 	if err != nil {
 		return err

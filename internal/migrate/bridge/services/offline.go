@@ -18,7 +18,11 @@ const SettleTime = 2 * time.Second
 // Offline merges the offline state of a service's ephemeral instances. It remembers the state on which
 // both sides last agreed, and the side that has changed since wins. The zero value assumes that all
 // were online, so an instance that is offline on one side goes offline on the other.
-type Offline struct{ seen map[naming.Addr]observation }
+type Offline struct {
+	// HandOver says that the remote has the overrides of the applications that move there.
+	HandOver bool
+	seen     map[naming.Addr]observation
+}
 
 // observation is what is known about an address.
 type observation struct {
@@ -66,13 +70,14 @@ func (o *Offline) Compare(now naming.Instant, view *naming.View, all []*naming.I
 		if !local.Ephemeral {
 			continue
 		}
-		// A registration does not end an override, so neither does an application's move. Only an operator's
-		// change that is still to be pushed does.
+		// A registration does not end an override, so neither does an application's move to a side that lacks it.
 		override := view.Overrides[addr]
-		if seen.mirrored != local.Client.IsMirror() || len(online(remotes)) < len(remotes) {
-			broughtOnline := override.SetsEnabled() && override.Enabled
-			seen.offline, seen.mirrored = seen.offline && broughtOnline, local.Client.IsMirror()
+		moved := seen.mirrored != local.Client.IsMirror() && !(o.HandOver && local.Client.IsMirror())
+		broughtOnline := override.SetsEnabled() && override.Enabled // which may be yet to be pushed
+		if (moved || len(online(remotes)) < len(remotes)) && !broughtOnline {
+			seen.offline = false
 		}
+		seen.mirrored = local.Client.IsMirror()
 		if local.Enabled == remote.Enabled {
 			seen.offline = !local.Enabled
 		}

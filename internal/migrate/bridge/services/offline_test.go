@@ -37,7 +37,7 @@ func TestOffline(t *testing.T) {
 	const same = Fix(-1)
 	for _, c := range []struct {
 		name    string
-		history string // of "local/remote"; "!" writes the fix
+		history string // of "local/remote"; "!" writes the fix, and "H" starts a hand-over
 		want    Fix
 	}{
 		{"a copy is taken offline", "+/+ +/-", Pull},
@@ -55,6 +55,8 @@ func TestOffline(t *testing.T) {
 		{"and was brought online before the remote could follow", "m-/- o+/-", Push},
 		{"an offline application moves back", "o-/- mo-/+", Push},
 		{"and is still registered locally", "o-/- o-/-+", Push},
+		{"in a hand-over, it was brought online there", "H o-/- mo-/+", Pull},
+		{"unless its override has yet to be copied", "H o-/- o-/-+", Push},
 		{"a new process registers as offline beside the old one", "m+/+ -/+-", NoFix},
 		{"the old process goes offline beside the new one", "+/+ +/-+", same},
 		{"the copy of a registration that went online is late", "-/- +/-", NoFix},
@@ -73,6 +75,10 @@ func TestOffline(t *testing.T) {
 		var view *naming.View
 		var remote []*naming.Instance
 		for state := range strings.FieldsSeq(c.history) {
+			if state == "H" {
+				o.HandOver = true
+				continue
+			}
 			if state == "!" {
 				now = now.Add(SettleTime)
 				mismatches, _ := o.Compare(now, view, remote)
