@@ -748,9 +748,9 @@ move_clients() {
     mark_log
     # shellcheck disable=SC2046,SC2094
     kube exec -i "$via" -c nactor -- sh -c 'read -r t; export NACTOR_TOKEN=$t; flag=$1; shift
-        target/nactor bridge hand-over "$flag" "$@" || exit
+        target/nactor bridge hand-over "$flag" "$@"; status=$?
         echo "header \"accessToken: $t\"" | curl -K - -s -o /dev/null -m 5 --noproxy "*" -X PUT "http://localhost:8848/nacos/v1/ns/operator/switches?entry=check&value=true"
-        target/nactor upgrade repair-replicas "$@" >/dev/null 2>&1 || true' - --load-balancer="$balancers" $(nacos_ips | sed 's/$/:8848/') \
+        target/nactor upgrade repair-replicas "$@" >/dev/null 2>&1; exit $status' - --load-balancer="$balancers" $(nacos_ips | sed 's/$/:8848/') \
         < <(hand_over_input) >"$tmp.ready" || status=$?
     rm "$tmp.ready"
     [ $status = 0 ] || die "cannot move all clients to Nacos. Repair that, and run this command again"

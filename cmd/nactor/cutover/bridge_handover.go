@@ -27,9 +27,9 @@ type BridgeHandover struct {
 	// Registered returns what applications have registered in Java.
 	Registered func(context.Context) (nacosclient.Registered, error)
 
-	// Overrides returns Nactor's. CopyOverride gives Java the values that Nactor lists for an instance, if any.
-	Overrides    func(context.Context) (Overrides, error)
-	CopyOverride func(context.Context, Overridden) error
+	// Overrides returns Nactor's. CopyOverrides gives Java what Nactor lists now for some instances of one service.
+	Overrides     func(context.Context) (Overrides, error)
+	CopyOverrides func(context.Context, []InstanceKey) error
 
 	WriteLocal, WriteJava func(ctx context.Context, method string, key naming.Key, in *naming.Instance) error
 	// Beat sends Java a heartbeat, and reports whether it has the instance.
@@ -73,17 +73,14 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("read the instances: %w", err)
 	}
-	overrides, err := b.Overrides(ctx)
-	if err != nil {
-		return 0, fmt.Errorf("read the overrides: %w", err)
-	}
-	if err := b.copyOverrides(ctx, overrides.owned(before)); err != nil {
-		return 0, err
-	}
 	var ports network.Ports
 	ports.Probe(ctx, hostPorts(before), false)
 	writes := &writer{slots: make(chan struct{}, parallelWrites), warn: b.Warn}
 	inJava := b.prepareJava(ctx, writes, before)
+	overrides := overrideCopier{BridgeHandover: b, arrived: inJava}
+	if err := overrides.first(ctx, before); err != nil {
+		return 0, err
+	}
 	b.Ready()
 	firstLine, deregistrations := followInput(b.Input)
 	if err := b.awaitSwitch(ctx, firstLine, writes, before); err != nil {
@@ -92,15 +89,15 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	b.Warn(b.SendAway(ctx))
 	leaving, stop := context.WithTimeout(ctx, leaveTimeout)
 	defer stop()
-	var repeating sync.WaitGroup
-	repeating.Go(func() { b.Warn(b.repeatOverrides(ctx, overrides)) })
 	saved, err := b.Local(ctx)
 	if err != nil {
 		b.Warn(fmt.Errorf("read the latest instances: %w", err))
 		saved = before
 	}
 	b.repeatChanges(ctx, writes, before, saved, inJava)
+	failed := overrides.again(ctx, saved) // while Nactor still has their instances
 
+	var repeating sync.WaitGroup
 	h := handover{saved: saved, registered: b.Registered, deregistrations: deregistrations, ports: ports}
 	h.copies = &ephemeralCopies{held: maps.Clone(saved)}
 	h.copies.publish = func(key naming.Key, rest []*naming.Instance) {
@@ -123,7 +120,7 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	for _, instances := range h.copies.held {
 		left += len(instances)
 	}
-	return left, nil
+	return left, failed
 }
 
 // withdrawn returns the instances whose clients have none left. Deregistering a part of a batch would end all of it.
@@ -136,8 +133,9 @@ func withdrawn(held, rest []*naming.Instance) []*naming.Instance {
 }
 
 // prepareJava registers the offline 1.x instances, and returns those that have arrived already, as in a rerun.
-func (b BridgeHandover) prepareJava(ctx context.Context, writes *writer, all map[naming.Key][]*naming.Instance) *sync.Map {
-	var arrived sync.Map
+func (b BridgeHandover) prepareJava(ctx context.Context, writes *writer, all map[naming.Key][]*naming.Instance) map[InstanceKey]bool {
+	var mu sync.Mutex
+	arrived := map[InstanceKey]bool{}
 	route := b.Route(ctx)
 	eachByHeartbeat(all, func(key naming.Key, in *naming.Instance) {
 		writes.start(key, in, func() error {
@@ -145,7 +143,9 @@ func (b BridgeHandover) prepareJava(ctx context.Context, writes *writer, all map
 			if known && route == RouteToNactor { // from an earlier run, and perhaps outdated
 				return b.WriteJava(ctx, http.MethodPost, key, in)
 			}
-			arrived.Store(in, known)
+			mu.Lock()
+			arrived[InstanceKey{key, in.Addr(), true}] = known
+			mu.Unlock()
 			if known && !in.Enabled { // either side may have the later change
 				b.Warn(fmt.Errorf("tell whether %s is still offline, because it has reached Nacos already: check it there", addressOf(key, in)))
 			}
@@ -153,7 +153,7 @@ func (b BridgeHandover) prepareJava(ctx context.Context, writes *writer, all map
 		})
 	})
 	writes.Wait()
-	return &arrived
+	return arrived
 }
 
 // keepOffline registers an offline instance in Java, unless that knows it. Java would make its 1.x client
@@ -203,7 +203,7 @@ func (b BridgeHandover) awaitSwitch(ctx context.Context, firstLine <-chan error,
 }
 
 // repeatChanges writes to Java what 1.x clients have changed in Nactor while they had connections to both.
-func (b BridgeHandover) repeatChanges(ctx context.Context, writes *writer, before, after map[naming.Key][]*naming.Instance, inJava *sync.Map) {
+func (b BridgeHandover) repeatChanges(ctx context.Context, writes *writer, before, after map[naming.Key][]*naming.Instance, inJava map[InstanceKey]bool) {
 	find := func(all map[naming.Key][]*naming.Instance, key naming.Key, in *naming.Instance) *naming.Instance {
 		at := slices.IndexFunc(all[key], func(o *naming.Instance) bool { return o.Client == nil && o.Addr() == in.Addr() })
 		if at < 0 {
@@ -217,7 +217,7 @@ func (b BridgeHandover) repeatChanges(ctx context.Context, writes *writer, befor
 		}
 	})
 	eachByHeartbeat(before, func(key naming.Key, in *naming.Instance) {
-		if arrived, _ := inJava.Load(in); !b.Expires && arrived != true && find(after, key, in) == nil {
+		if !b.Expires && !inJava[InstanceKey{key, in.Addr(), true}] && find(after, key, in) == nil {
 			writes.start(key, in, func() error { return b.WriteJava(ctx, http.MethodDelete, key, in) })
 		}
 	})

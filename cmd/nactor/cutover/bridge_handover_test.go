@@ -61,7 +61,7 @@ func (c handOverCase) run(t *testing.T) {
 				if now() < c.leaveAt {
 					return nil
 				}
-				if _, repeated := deleted.LoadOrStore(in, true); repeated {
+				if _, repeated := deleted.LoadOrStore(in, true); repeated && in.Client != nil && c.arrived[shop][in.Addr()] == nil {
 					return nil
 				}
 			}
@@ -88,15 +88,17 @@ func (c handOverCase) run(t *testing.T) {
 		Overrides: func(context.Context) (Overrides, error) {
 			all := Overrides{}
 			for port, text := range overrides {
-				all[Overridden{shop, online(port).Addr(), port != persistentPort}] = text
+				all[InstanceKey{shop, online(port).Addr(), port != persistentPort}] = text
 			}
 			return all, nil
 		},
-		CopyOverride: func(_ context.Context, o Overridden) error {
-			if o.Port == rejectedPort {
-				return errors.New("rejected")
+		CopyOverrides: func(_ context.Context, list []InstanceKey) error {
+			for _, o := range list {
+				if o.Port == rejectedPort {
+					return errors.New("rejected")
+				}
+				record("override", o.Port)
 			}
-			record("override", o.Port)
 			return nil
 		},
 		WriteLocal: write("Nactor"), WriteJava: write("Java"),
@@ -174,6 +176,13 @@ func TestBridgeHandover(t *testing.T) {
 				"2 0s away", "2 0s override 2", "2 0s override 3", "2 0s override 4",
 			}, wantLeft: 1,
 		},
+		"a drained provider starts meanwhile": {
+			after: list(local(1)), overrides: [2]map[int]string{{1: "kept"}, {1: "kept"}}, input: "\n",
+			want: []string{"2 0s away", "2 0s override 1"}, wantLeft: 1,
+		},
+		"a rejected change is an error": {
+			overrides: [2]map[int]string{nil, {rejectedPort: "a"}}, input: "\n", want: []string{"2 0s away"}, wantErr: true,
+		},
 		"nobody moves without an override": {before: list(local(rejectedPort)), overrides: [2]map[int]string{{rejectedPort: "a"}}, input: "\n", wantErr: true},
 		"1.x clients keep their state": {
 			before: list(online(1), disabled(online(2)), online(3), online(4), disabled(local(6))), input: "\n",
@@ -193,7 +202,8 @@ func TestBridgeHandover(t *testing.T) {
 		},
 		"a rerun after the switch leaves alone what has arrived": {
 			before: list(disabled(online(knownToJava)), online(knownToJava+1)), after: []*naming.Instance{}, route: RouteToJava, input: "\n",
-			want: []string{"1 0s warning", "2 0s away"},
+			overrides: [2]map[int]string{{knownToJava: "a"}, {knownToJava: "a"}},
+			want:      []string{"1 0s warning", "2 0s away"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) { synctest.Test(t, c.run) })

@@ -14,62 +14,103 @@ import (
 )
 
 // A bridge's copy has the values of its override, but the client that replaces it has not. So a hand-over
-// copies the overrides before the switch, and again those that operators have changed until the clients left.
+// copies the overrides before the switch, and again those that operators have changed by the time it sends the clients away.
 
-// Overridden is an instance with an override.
-type Overridden struct {
+// InstanceKey identifies an instance.
+type InstanceKey struct {
 	naming.Key
 	naming.Addr
 	Ephemeral bool
 }
 
 // Overrides has a text for each override, which changes with it.
-type Overrides map[Overridden]string
+type Overrides map[InstanceKey]string
 
-// overrideTimeout is how long Java may reject an override, as it does during an election.
-const overrideTimeout = 30 * time.Second
+const (
+	// overrideTimeout is how long Java may reject overrides, as it does during an election.
+	overrideTimeout = 30 * time.Second
+	// overridesPerRead keeps both the reads of a large service few, and their values fresh.
+	overridesPerRead = 16
+)
 
-// owned leaves out the ephemeral instances that have moved already. Java has their later overrides.
-func (all Overrides) owned(local map[naming.Key][]*naming.Instance) []Overridden {
-	return slices.DeleteFunc(slices.Collect(maps.Keys(all)), func(o Overridden) bool {
-		return o.Ephemeral && !slices.ContainsFunc(local[o.Key], func(in *naming.Instance) bool { return in.Addr() == o.Addr })
-	})
-}
-
-func (all Overrides) changedSince(before Overrides) []Overridden {
-	either := Overrides{}
-	maps.Copy(either, before)
-	maps.Copy(either, all)
-	return slices.DeleteFunc(slices.Collect(maps.Keys(either)), func(o Overridden) bool { return all[o] == before[o] })
-}
-
-func (b BridgeHandover) copyOverrides(ctx context.Context, list []Overridden) error {
-	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(parallelWrites)
-	for _, o := range list {
-		group.Go(func() error {
-			ctx, cancel := context.WithTimeout(ctx, overrideTimeout)
-			defer cancel()
-			if err := wake.Retry(ctx, copyInterval, func() error { return b.CopyOverride(ctx, o) }); err != nil {
-				return fmt.Errorf("copy the override of %s:%d of %s: %w", o.IP, o.Port, o.Key, err)
-			}
-			return nil
-		})
+// staying returns the overrides of persistent instances, and of those whose clients have yet to arrive in Java.
+// For the others, Java may have later ones.
+func (all Overrides) staying(local map[naming.Key][]*naming.Instance, arrived map[InstanceKey]bool) Overrides {
+	here := map[InstanceKey]bool{}
+	for key, instances := range local {
+		for _, in := range instances {
+			here[InstanceKey{key, in.Addr(), true}] = true
+		}
 	}
-	return group.Wait()
+	out := maps.Clone(all)
+	maps.DeleteFunc(out, func(o InstanceKey, _ string) bool { return o.Ephemeral && (!here[o] || arrived[o]) })
+	return out
 }
 
-// repeatOverrides copies the overrides that have changed.
-func (b BridgeHandover) repeatOverrides(ctx context.Context, before Overrides) error {
-	retry, cancel := context.WithTimeout(ctx, overrideTimeout)
+// overrideCopier remembers what the first copy has seen.
+type overrideCopier struct {
+	BridgeHandover
+	arrived      map[InstanceKey]bool
+	seen, copied Overrides
+}
+
+func (c *overrideCopier) first(ctx context.Context, local map[naming.Key][]*naming.Instance) (err error) {
+	if c.seen, err = c.read(ctx); err != nil {
+		return err
+	}
+	c.copied = c.seen.staying(local, c.arrived)
+	return c.write(ctx, c.copied)
+}
+
+// again copies the overrides that have changed, and those whose instances are new.
+func (c *overrideCopier) again(ctx context.Context, local map[naming.Key][]*naming.Instance) error {
+	now, err := c.read(ctx)
+	if err != nil {
+		return err
+	}
+	due := now.staying(local, c.arrived)
+	maps.DeleteFunc(due, func(o InstanceKey, _ string) bool { return c.copied[o] != "" })
+	for _, either := range []Overrides{c.seen, now} {
+		for o := range either {
+			if now[o] != c.seen[o] {
+				due[o] = now[o]
+			}
+		}
+	}
+	return c.write(ctx, due)
+}
+
+func (c *overrideCopier) read(ctx context.Context) (all Overrides, err error) {
+	ctx, cancel := context.WithTimeout(ctx, overrideTimeout)
 	defer cancel()
-	var after Overrides
-	err := wake.Retry(retry, copyInterval, func() (err error) {
-		after, err = b.Overrides(retry)
+	err = wake.Retry(ctx, copyInterval, func() (err error) {
+		all, err = c.Overrides(ctx)
 		return err
 	})
 	if err != nil {
-		return fmt.Errorf("read the latest overrides: %w", err)
+		return nil, fmt.Errorf("read the overrides: %w", err)
 	}
-	return b.copyOverrides(ctx, after.changedSince(before))
+	return all, nil
+}
+
+func (c *overrideCopier) write(ctx context.Context, all Overrides) error {
+	byService := map[naming.Key][]InstanceKey{}
+	for o := range all {
+		byService[o.Key] = append(byService[o.Key], o)
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(parallelWrites)
+	for key, list := range byService {
+		for chunk := range slices.Chunk(list, overridesPerRead) {
+			group.Go(func() error {
+				ctx, cancel := context.WithTimeout(ctx, overrideTimeout)
+				defer cancel()
+				if err := wake.Retry(ctx, copyInterval, func() error { return c.CopyOverrides(ctx, chunk) }); err != nil {
+					return fmt.Errorf("copy the overrides of %s to Nacos: %w", key, err)
+				}
+				return nil
+			})
+		}
+	}
+	return group.Wait()
 }

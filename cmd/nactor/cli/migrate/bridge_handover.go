@@ -52,7 +52,7 @@ naming-server.log, which shows the clients that deregister on the way.`,
 			return handOver(cmd, local, remote, balancers)
 		},
 	}
-	c.Flags().StringSliceVar(&balancers, "load-balancer", nil, "go on without Enter once these `addresses` have led to Nacos for 5 s")
+	c.Flags().StringSliceVar(&balancers, "load-balancer", nil, "go on without Enter 5 s after these `addresses` first lead to Nacos")
 	server.AddFlag(c)
 	return c
 }
@@ -91,17 +91,19 @@ func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client, b
 		Registered: func(ctx context.Context) (api.Registered, error) {
 			return registeredByApplications(ctx, remote, member, state.Version)
 		},
-		Overrides:    func(ctx context.Context) (cutover.Overrides, error) { return readOverrides(ctx, local) },
-		CopyOverride: func(ctx context.Context, o cutover.Overridden) error { return copyOverride(ctx, local, there, o) },
-		Expires:      switches.HealthCheckEnabled,
-		WriteLocal:   here.WriteInstance,
-		WriteJava:    there.WriteInstance,
-		Beat:         nacos.Of(remote[0].Client).Beat,
-		SendAway:     func(ctx context.Context) error { return sendAway(ctx, local) },
-		Warn:         warn,
-		Input:        bufio.NewReader(cmd.InOrStdin()),
-		Ready:        func() { fmt.Fprintln(cmd.OutOrStdout(), "Ready. Send new connections to Nacos, and press Enter.") },
-		Route:        func(ctx context.Context) cutover.Route { return routeOf(ctx, local, balancers) },
+		Overrides: func(ctx context.Context) (cutover.Overrides, error) { return readOverrides(ctx, local) },
+		CopyOverrides: func(ctx context.Context, list []cutover.InstanceKey) error {
+			return copyOverrides(ctx, local, there, list)
+		},
+		Expires:    switches.HealthCheckEnabled,
+		WriteLocal: here.WriteInstance,
+		WriteJava:  there.WriteInstance,
+		Beat:       nacos.Of(remote[0].Client).Beat,
+		SendAway:   func(ctx context.Context) error { return sendAway(ctx, local) },
+		Warn:       warn,
+		Input:      bufio.NewReader(cmd.InOrStdin()),
+		Ready:      func() { fmt.Fprintln(cmd.OutOrStdout(), "Ready. Send new connections to Nacos, and press Enter.") },
+		Route:      func(ctx context.Context) cutover.Route { return routeOf(ctx, local, balancers) },
 	}.Run(ctx)
 	if err != nil {
 		return err

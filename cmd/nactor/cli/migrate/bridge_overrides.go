@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 
 	"nactor/cmd/nactor/cutover"
 	"nactor/internal/backup"
@@ -22,7 +21,7 @@ func readOverrides(ctx context.Context, local *admin.Client) (cutover.Overrides,
 			return nil, local.WithLoginHint(err)
 		}
 		add := func(o backup.Instance, ephemeral bool) {
-			at := cutover.Overridden{Key: object.Service.Key(), Addr: o.Instance().Addr(), Ephemeral: ephemeral}
+			at := cutover.InstanceKey{Key: object.Service.Key(), Addr: o.Instance().Addr(), Ephemeral: ephemeral}
 			all[at] = fmt.Sprint(o.Weight, o.Enabled, o.InheritsWeight, o.InheritsEnabled, o.Metadata)
 		}
 		for _, o := range object.Service.Overrides {
@@ -37,23 +36,31 @@ func readOverrides(ctx context.Context, local *admin.Client) (cutover.Overrides,
 	return all, nil
 }
 
-// copyOverride implements [cutover.BridgeHandover.CopyOverride]. It reads the instance just before it writes,
+// copyOverrides implements [cutover.BridgeHandover.CopyOverrides]. It reads the instances just before it writes,
 // because the bridge would take an outdated value for an edit in Nacos, and copy it back.
-func copyOverride(ctx context.Context, local *admin.Client, remote *api.SyncAPI, o cutover.Overridden) error {
-	listed, _, err := local.InstancesWithOverrides(ctx, o.Namespace, o.Grouped())
+func copyOverrides(ctx context.Context, local *admin.Client, remote *api.SyncAPI, list []cutover.InstanceKey) error {
+	key := list[0].Key
+	listed, _, err := local.InstancesWithOverrides(ctx, key.Namespace, key.Grouped())
 	if err != nil && !errors.Is(err, admin.ErrNoService) {
 		return err
 	}
-	at := slices.IndexFunc(listed, func(l admin.Instance) bool {
-		return l.Ephemeral == o.Ephemeral && o.Addr == naming.Addr{IP: l.IP, Port: l.Port, Cluster: l.Cluster}
-	})
-	if at < 0 {
-		return nil
+	due := map[cutover.InstanceKey]bool{}
+	for _, o := range list {
+		due[o] = true
 	}
-	l := listed[at]
-	in := &naming.Instance{IP: l.IP, Port: l.Port, Cluster: l.Cluster, Ephemeral: l.Ephemeral, Healthy: l.Healthy, Weight: l.Weight, Enabled: l.Enabled}
-	if l.Override != nil { // otherwise it was reset, which Nacos cannot do
-		in.Metadata = naming.MetadataOf(l.Override.Metadata)
+	for _, l := range listed {
+		in := &naming.Instance{IP: l.IP, Port: l.Port, Cluster: l.Cluster, Ephemeral: l.Ephemeral, Healthy: l.Healthy, Weight: l.Weight, Enabled: l.Enabled}
+		at := cutover.InstanceKey{Key: key, Addr: in.Addr(), Ephemeral: in.Ephemeral}
+		if !due[at] {
+			continue
+		}
+		delete(due, at)
+		if l.Override != nil { // otherwise it was reset, which Nacos cannot do
+			in.Metadata = naming.MetadataOf(l.Override.Metadata)
+		}
+		if err := remote.WriteInstance(ctx, http.MethodPut, key, in); err != nil {
+			return fmt.Errorf("%s:%d: %w", in.IP, in.Port, err)
+		}
 	}
-	return remote.WriteInstance(ctx, http.MethodPut, o.Key, in)
+	return nil
 }
