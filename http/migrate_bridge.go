@@ -6,6 +6,7 @@ import (
 
 	"nactor/internal/audit"
 	"nactor/internal/configs"
+	"nactor/internal/naming"
 )
 
 const (
@@ -41,6 +42,13 @@ type Bridge interface {
 	// StopBridge syncs once more, also in the given namespaces, and stops the bridge. Unless forced,
 	// it may refuse instead. The result is to be encoded as JSON.
 	StopBridge(ctx context.Context, force bool, namespaces []string) (result any, refusal, err error)
+}
+
+// fromOwnBridge reports whether the remote has sent a request of this cluster's bridge back. Nacos forwards
+// writes between its nodes by name, and in a takeover those names come to lead here.
+func (r *request) fromOwnBridge() bool {
+	id := r.Request.Header.Peek(naming.BridgeHeader)
+	return len(id) > 0 && string(id) == r.s.cfg.Bridge.BridgeID()
 }
 
 func (r *request) showBridge() error {

@@ -45,6 +45,9 @@ func (r *request) services(ns string) (iter.Seq[naming.Key], error) {
 
 // do executes a command. The registry enforces the timeout.
 func (r *request) do(key naming.Key, cmd naming.Command) (naming.Result, error) {
+	if r.fromOwnBridge() {
+		return naming.Result{}, errdefs.Unavailable("the remote server has forwarded the bridge's request back to this cluster")
+	}
 	cmd = naming.Respell(r.s.cfg.Reader, key, cmd)
 	if r.s.emulates142 && r.dataModel == naming.V2 {
 		return naming.Result{}, errdefs.Invalid("there is no v2 data model on a 1.X node; write with ver=v1, or use a 2.X node")

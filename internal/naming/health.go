@@ -103,6 +103,9 @@ const (
 // server. Its value identifies the bridge.
 const MetaBridge = "nactor.bridge"
 
+// BridgeHeader has the ID of the bridge that sends an HTTP request.
+const BridgeHeader = "Nactor-Bridge"
+
 // Bounds for heartbeat settings in metadata. Nacos accepts any value, but checks heartbeats only
 // every 5 s, so even a few milliseconds work there. Nactor's timeouts are exact, so they must leave
 // room for three heartbeats at the shortest interval.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"nactor/internal/configs"
 	"nactor/internal/migrate/bridge/merge"
@@ -74,6 +75,8 @@ type entry struct {
 	Copy bool `json:"copy,omitempty"`
 	// Claims is the count of an instance's claims that its copy on the remote reflects.
 	Claims int `json:"claims,omitempty"`
+
+	sentAt time.Time // of Base.Sent; not stored
 }
 
 // baseline is what both sides last agreed on. It is safe for concurrent use.

@@ -69,7 +69,10 @@ func (y *syncer) merged(key naming.Key, view *naming.View) func(*naming.Instance
 	c := y.loaded
 	y.mu.Unlock()
 	return func(in *naming.Instance) bool {
-		return view != nil && view.FindClient(in.IP, in.Port, false) != nil ||
-			c != nil && c.baseline.get(serviceSubject(key), instancePart(in)).Fields != nil
+		var e entry
+		if c != nil {
+			e = c.baseline.get(serviceSubject(key), instancePart(in))
+		}
+		return e.Fields != nil || e.Sent != nil || view != nil && view.FindClient(in.IP, in.Port, false) != nil
 	}
 }

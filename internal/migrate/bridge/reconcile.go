@@ -17,6 +17,8 @@ const (
 	// Nacos serves tag releases and instances from caches.
 	readBackTimeout  = 5 * time.Second
 	readBackInterval = 250 * time.Millisecond
+	// maxWriteDelay is how late a busy remote may still apply a write that has timed out.
+	maxWriteDelay = time.Minute
 	// maxPasses bounds the writes to a subject in one round, in case it keeps changing.
 	maxPasses = 6
 )
@@ -114,7 +116,8 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 		return false, nil
 	}
 	exists := o.Local != nil || o.Remote != nil
-	if o.blocked != "" && exists {
+	mayArrive := e.Sent != nil && time.Since(e.sentAt) < maxWriteDelay // it must not pass for a new object
+	if (exists && o.blocked != "") || (!exists && mayArrive) {
 		return false, nil
 	}
 	p := merge.Merge(e.Base, o.State)
@@ -150,7 +153,7 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 	w := sentWrite{before: o.Remote}
 	if p.Action != merge.DeleteRemote {
 		w.sent = merge.Fields{}.With(o.Local, p.Push)
-		e.Sent = w.sent
+		e.Sent, e.sentAt = w.sent, time.Now()
 	}
 	e.Deleting = p.Action == merge.DeleteRemote && o.kind != KindInstance // an instance's return is a claim
 	y.baseline.set(o.subject, o.part, e)

@@ -22,6 +22,7 @@ type Options struct {
 	User, Password string // empty if authentication is off
 	TLS            bool   // for gRPC; for HTTP the URL's scheme decides
 	Token          *Token // shared with other clients of the same cluster; nil for a new one
+	BridgeID       string
 }
 
 // Token caches an access token. The zero value has none.
@@ -74,7 +75,7 @@ func New(o Options) (*Server, error) {
 		o.Token = &Token{}
 	}
 	s := &Server{options: o, Denied: wake.New()}
-	header := http.Header{"User-Agent": {"Nactor-Bridge"}, auth.UnfilteredHeader: {"true"}}
+	header := http.Header{"User-Agent": {"Nactor-Bridge"}, auth.UnfilteredHeader: {"true"}, naming.BridgeHeader: {o.BridgeID}}
 	s.Client = api.New(o.URL, api.Options{Timeout: requestTimeout, Header: header, GRPC: true, GRPCTLS: o.TLS,
 		Token: func() string { return o.Token.get().value },
 		OnDenied: func() {
