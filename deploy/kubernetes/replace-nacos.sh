@@ -172,10 +172,7 @@ set_phase() {
 
 bridge_is() { nactor bridge status --json | jq -e "(.data // .) | if $1 then true else \"\(${2:-.problem} // \"\")\" | halt_error(1) end" >/dev/null; }
 set_bridge() { nactor bridge start --merge-persistent --to "$(nacos_ips | sed 's|.*|http://&:8848|' | paste -sd, -)" ${token:+--user "$user"} "$@" >/dev/null; }
-start_bridge() {
-    set_bridge "$@"
-    await 300 "the bridge to connect" bridge_is '.on and .problem == null'
-}
+await_bridge() { await 300 "the bridge to connect" bridge_is '.on and .problem == null'; }
 stop_bridge() { nactor bridge stop --force >/dev/null; }
 
 # await_copied SECONDS local|remote ADVICE waits until the bridge has copied the changes that one side has by now.
@@ -431,7 +428,8 @@ copy_data() {
     all_services | jq -c "$JQ"'{method: "DELETE", path: "/v1/ns/service", query: key}' | request >/dev/null
     import_data "$(kinds)"
     forget # the bridge could not tell which imported instances Nacos has deleted since
-    if shares_database; then start_bridge --take-over --services '*'; else start_bridge --take-over; fi
+    if shares_database; then set_bridge --take-over --services '*'; else set_bridge --take-over; fi
+    await_bridge
     [ "${SKIP_PORT_9849:-}" = true ] || await 30 "Nactor to read Nacos's port 9849, without which it would undo what applications change during the switch.
 Nacos still serves. Allow those connections, set SKIP_PORT_9849=true, or give up with the command back" bridge_is '.registrationsProblem == null' .registrationsProblem
 }
@@ -661,6 +659,14 @@ has_started() {
         jq -es --argjson n "$(saved .replicas)" 'length == $n and ($n == 1 or all(.data | map(select(.state == "UP")) | length == $n))' >/dev/null
 }
 
+# A rerun keeps a bridge that knows one of the pods. To change it would keep instances listed that deregister just then.
+fill_nacos() {
+    local known
+    known=$(nacos_ips | jq -Rnc '[inputs | "http://\(.):8848"]')
+    bridge_is ".handOver and any(.to | split(\",\")[]; IN(${known}[]))" 2>/dev/null || set_bridge --hand-over --services '*'
+    await_bridge
+}
+
 # to_nacos reads requests, and sends them to one pod until all succeed.
 to_nacos() {
     jq -c --arg host "$(nacos_ips | sed -n 1p)" '{$host} + .' >"$tmp"
@@ -821,7 +827,7 @@ back() {
         check_database
         warm_up
         copy_health_checks
-        start_bridge --hand-over --services '*'
+        fill_nacos
         await_copied 900 local
         copy_settings
         compare_lists "$ips" '.ip, .port, .weight + 0, (.metadata // {} | del(."nactor.bridge"))'
@@ -831,7 +837,7 @@ back() {
     elif [ "$phase" = returning ]; then # a pod of Nacos may have restarted since
         await_hand_over
         await 900 "the pods of $nacos to form a cluster" has_started
-        start_bridge --hand-over --services '*'
+        fill_nacos
         await_copied 180 local
     fi
     if [ "$phase" = returning ]; then
