@@ -663,7 +663,8 @@ has_started() {
 fill_nacos() {
     local known
     known=$(nacos_ips | jq -Rnc '[inputs | "http://\(.):8848"]')
-    bridge_is ".handOver and any(.to | split(\",\")[]; IN(${known}[]))" 2>/dev/null || set_bridge --hand-over --services '*'
+    { bridge_is ".handOver and any(.to | split(\",\")[]; IN(${known}[]))" && (await 30 "the bridge" bridge_is '.problem == null'); } 2>/dev/null ||
+        set_bridge --hand-over --services '*'
     await_bridge
 }
 

@@ -62,6 +62,8 @@ const (
 	switchLag = 5 * time.Second
 	// leaveTimeout is when Nactor has ended the connections that it has sent away. Some SDKs wait for that.
 	leaveTimeout = 12 * time.Second
+	// overrideHeadStart is how long instances stay for the copy of their overrides, although they may have stopped.
+	overrideHeadStart = 3 * time.Second
 
 	parallelWrites = 8
 )
@@ -81,6 +83,7 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	if err := overrides.first(ctx, before); err != nil {
 		return 0, err
 	}
+	b.keepAllOffline(ctx, writes, before) // that may have taken long
 	b.Ready()
 	firstLine, deregistrations := followInput(b.Input)
 	if err := b.awaitSwitch(ctx, firstLine, writes, before); err != nil {
@@ -95,9 +98,15 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 		saved = before
 	}
 	b.repeatChanges(ctx, writes, before, saved, inJava)
-	failed := overrides.again(ctx, saved) // while Nactor still has their instances
-
 	var repeating sync.WaitGroup
+	var failed error
+	copying, copied := context.WithTimeout(ctx, overrideHeadStart)
+	repeating.Go(func() {
+		defer copied()
+		failed = overrides.again(ctx, saved)
+	})
+	<-copying.Done()
+
 	h := handover{saved: saved, registered: b.Registered, deregistrations: deregistrations, ports: ports}
 	h.copies = &ephemeralCopies{held: maps.Clone(saved)}
 	h.copies.publish = func(key naming.Key, rest []*naming.Instance) {
@@ -190,16 +199,20 @@ func (b BridgeHandover) awaitSwitch(ctx context.Context, firstLine <-chan error,
 		if switched == nil && b.Route(ctx) == RouteToJava {
 			switched = time.After(switchLag)
 		}
-		eachByHeartbeat(all, func(key naming.Key, in *naming.Instance) {
-			if !in.Enabled {
-				writes.start(key, in, func() error {
-					_, err := b.keepOffline(ctx, key, in)
-					return err
-				})
-			}
-		})
-		writes.Wait()
+		b.keepAllOffline(ctx, writes, all)
 	}
+}
+
+func (b BridgeHandover) keepAllOffline(ctx context.Context, writes *writer, all map[naming.Key][]*naming.Instance) {
+	eachByHeartbeat(all, func(key naming.Key, in *naming.Instance) {
+		if !in.Enabled {
+			writes.start(key, in, func() error {
+				_, err := b.keepOffline(ctx, key, in)
+				return err
+			})
+		}
+	})
+	writes.Wait()
 }
 
 // repeatChanges writes to Java what 1.x clients have changed in Nactor while they had connections to both.

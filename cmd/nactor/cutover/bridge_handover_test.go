@@ -180,14 +180,16 @@ func TestBridgeHandover(t *testing.T) {
 			after: list(local(1)), overrides: [2]map[int]string{{1: "kept"}, {1: "kept"}}, input: "\n",
 			want: []string{"2 0s away", "2 0s override 1"}, wantLeft: 1,
 		},
-		"a rejected change is an error": {
-			overrides: [2]map[int]string{nil, {rejectedPort: "a"}}, input: "\n", want: []string{"2 0s away"}, wantErr: true,
+		"a rejected change is an error, and hardly delays the rest": {
+			before: list(local(1)), closed: map[string]error{"1": syscall.ECONNREFUSED},
+			overrides: [2]map[int]string{nil, {rejectedPort: "a"}}, input: "\n",
+			want: []string{"2 0s away", "2 30s warning", "2 3s Nactor DELETE 1"}, wantErr: true,
 		},
 		"nobody moves without an override": {before: list(local(rejectedPort)), overrides: [2]map[int]string{{rejectedPort: "a"}}, input: "\n", wantErr: true},
-		"1.x clients keep their state": {
+		"1.x clients keep their state": { // this Java forgets an instance at once
 			before: list(online(1), disabled(online(2)), online(3), online(4), disabled(local(6))), input: "\n",
 			after: list(online(1), disabled(online(2)), disabled(online(3)), online(5)),
-			want:  []string{"1 0s Java POST 2", "2 0s Java DELETE 4", "2 0s Java POST 3", "2 0s Java POST 5", "2 0s away"}, wantLeft: 4,
+			want:  []string{"1 0s Java POST 2", "1 0s Java POST 2", "2 0s Java DELETE 4", "2 0s Java POST 3", "2 0s Java POST 5", "2 0s away"}, wantLeft: 4,
 		},
 		"the caller dies after it has switched": {
 			before: list(online(1)), after: list(disabled(online(1))), route: RouteToNactor, switchAt: 3,

@@ -2,6 +2,7 @@ package cutover
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -59,7 +60,9 @@ func (c *overrideCopier) first(ctx context.Context, local map[naming.Key][]*nami
 		return err
 	}
 	c.copied = c.seen.staying(local, c.arrived)
-	return c.write(ctx, c.copied)
+	group, ctx := errgroup.WithContext(ctx) // a rerun repeats all of it
+	c.write(ctx, c.copied, group, func(err error) error { return err })
+	return group.Wait()
 }
 
 // again copies the overrides that have changed, and those whose instances are new.
@@ -77,7 +80,12 @@ func (c *overrideCopier) again(ctx context.Context, local map[naming.Key][]*nami
 			}
 		}
 	}
-	return c.write(ctx, due)
+	var group errgroup.Group
+	c.write(ctx, due, &group, func(err error) error {
+		c.Warn(err)
+		return errors.New("some overrides have not reached Nacos, and a rerun would not copy them: repeat those edits there")
+	})
+	return group.Wait()
 }
 
 func (c *overrideCopier) read(ctx context.Context) (all Overrides, err error) {
@@ -93,12 +101,12 @@ func (c *overrideCopier) read(ctx context.Context) (all Overrides, err error) {
 	return all, nil
 }
 
-func (c *overrideCopier) write(ctx context.Context, all Overrides) error {
+// write copies overrides in a group, whose error comes from failed.
+func (c *overrideCopier) write(ctx context.Context, all Overrides, group *errgroup.Group, failed func(error) error) {
 	byService := map[naming.Key][]InstanceKey{}
 	for o := range all {
 		byService[o.Key] = append(byService[o.Key], o)
 	}
-	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(parallelWrites)
 	for key, list := range byService {
 		for chunk := range slices.Chunk(list, overridesPerRead) {
@@ -106,11 +114,10 @@ func (c *overrideCopier) write(ctx context.Context, all Overrides) error {
 				ctx, cancel := context.WithTimeout(ctx, overrideTimeout)
 				defer cancel()
 				if err := wake.Retry(ctx, copyInterval, func() error { return c.CopyOverrides(ctx, chunk) }); err != nil {
-					return fmt.Errorf("copy the overrides of %s to Nacos: %w", key, err)
+					return failed(fmt.Errorf("copy the overrides of %s to Nacos: %w", key, err))
 				}
 				return nil
 			})
 		}
 	}
-	return group.Wait()
 }

@@ -157,6 +157,9 @@ func loadBaseline(documents Documents, settings Settings) (*baseline, error) {
 			if b.entries[i][o.subject] == nil {
 				b.entries[i][o.subject] = map[string]entry{}
 			}
+			if o.Sent != nil && !o.Early {
+				o.sentAt = time.Now() // at the latest
+			}
 			b.entries[i][o.subject][o.Part] = o.entry
 		}
 	}
@@ -214,10 +217,12 @@ func (b *baseline) set(s subject, part string, e entry) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	parts := b.entries[i][s]
-	if reflect.DeepEqual(parts[part], e) {
+	before := parts[part]
+	if reflect.DeepEqual(before, e) {
 		return
 	}
-	b.dirty[i] = true
+	before.sentAt = e.sentAt
+	b.dirty[i] = b.dirty[i] || !reflect.DeepEqual(before, e)
 	if parts == nil {
 		parts = map[string]entry{}
 		b.entries[i][s] = parts

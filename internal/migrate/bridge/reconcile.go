@@ -57,7 +57,7 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 		reread, waiting := false, false
 		again = false
 		for _, o := range objects {
-			again = y.assess(o) || again
+			again = y.assess(o) || y.mayArrive(o) || again
 			if w, ok := sent[o.part]; ok && o.unreadable == nil && !w.pending(o.Remote) {
 				y.confirm(o, w)
 				delete(sent, o.part)
@@ -97,6 +97,12 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 	}
 }
 
+// mayArrive reports whether a deleted object's copy may still reach the remote. It must not pass for a new object.
+func (y *syncer) mayArrive(o *object) bool {
+	e := y.baseline.get(o.subject, o.part)
+	return o.Local == nil && o.Remote == nil && e.Fields == nil && e.Sent != nil && time.Since(e.sentAt) < maxWriteDelay
+}
+
 // confirm makes a write that has taken effect the base. If the remote shows other values by now,
 // that is a later change, or the server has encrypted the content.
 func (y *syncer) confirm(o *object, w sentWrite) {
@@ -116,8 +122,7 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 		return false, nil
 	}
 	exists := o.Local != nil || o.Remote != nil
-	mayArrive := e.Sent != nil && time.Since(e.sentAt) < maxWriteDelay // it must not pass for a new object
-	if (exists && o.blocked != "") || (!exists && mayArrive) {
+	if (exists && o.blocked != "") || y.mayArrive(o) {
 		return false, nil
 	}
 	p := merge.Merge(e.Base, o.State)
