@@ -659,7 +659,7 @@ has_started() {
         jq -es --argjson n "$(saved .replicas)" 'length == $n and ($n == 1 or all(.data | map(select(.state == "UP")) | length == $n))' >/dev/null
 }
 
-# A rerun keeps a bridge that knows one of the pods. To change it would keep instances listed that deregister just then.
+# A rerun keeps a bridge that knows one of the pods. To change it would register every instance anew.
 fill_nacos() {
     local known
     known=$(nacos_ips | jq -Rnc '[inputs | "http://\(.):8848"]')

@@ -111,17 +111,18 @@ func (b *Bridge) Run(ctx context.Context) {
 		loaded = loaded || err == nil
 		if changed := !reflect.DeepEqual(current, desired); err == nil && (changed || active != (b.current() != nil) && desired.On()) {
 			sameRemote := current.sameRemote(desired)
+			var parked nacos.Parked
 			if changed && sameRemote {
-				b.park() // keeps the copies until the next session is up
+				parked = b.park() // keeps the copies until the next session is up
 			}
 			stop(!sameRemote)
 			current, clean = desired, false
-			stop = b.startSession(ctx, desired, serverIndex, active, nil)
+			stop = b.startSession(ctx, desired, serverIndex, active, nil, parked)
 		}
 		if s := b.current(); s != nil && s.shouldFailOver() {
 			stop(false)
 			serverIndex++
-			stop = b.startSession(ctx, current, serverIndex, active, s)
+			stop = b.startSession(ctx, current, serverIndex, active, s, nil)
 		}
 		if s := b.current(); s != nil {
 			s.setLeader(role == RoleLeader)
@@ -157,17 +158,18 @@ func (b *Bridge) Settings() (Settings, error) {
 
 // park keeps the session's copies registered on the remote for a short time after the session
 // stops, so that they survive a restart.
-func (b *Bridge) park() {
+func (b *Bridge) park() nacos.Parked {
 	if s := b.current(); s != nil {
-		s.park()
+		return s.park()
 	}
+	return nil
 }
 
 // startSession starts a session if one is needed and returns the function that stops it. final
 // means that no session to the same remote will follow, so the copies are withdrawn. failed is the
 // session that this one takes over from, or nil.
 func (b *Bridge) startSession(
-	ctx context.Context, settings Settings, serverIndex int, active bool, failed *session,
+	ctx context.Context, settings Settings, serverIndex int, active bool, failed *session, parked nacos.Parked,
 ) (stop func(final bool)) {
 	if !active || !settings.On() {
 		return func(bool) {}
@@ -177,6 +179,7 @@ func (b *Bridge) startSession(
 		b.cfg.Logger.Error("cannot start the bridge", "err", err)
 		return func(bool) {}
 	}
+	s.parked = parked
 	if failed != nil { // the status keeps saying why
 		s.connErr, s.logLimit = failed.connErr, failed.logLimit
 	}

@@ -32,6 +32,7 @@ type session struct {
 	server       *nacos.Server
 	takeover     *atomic.Pointer[takeover] // the bridge's
 	mirrorClient *naming.Client
+	parked       nacos.Parked // by the previous session; see [session.unparkEnded]
 	sem          chan struct{}
 	recordSem    chan struct{} // limits concurrent writes of remote records
 	takeoverSem  chan struct{}
@@ -252,6 +253,7 @@ func (s *session) run(ctx context.Context) {
 		}
 	}()
 	s.wg.Go(func() { s.refreshToken(ctx) })
+	s.wg.Go(func() { s.unparkEnded(ctx) })
 	stopLeading := func() {}
 	defer func() { stopLeading() }()
 	t := time.NewTicker(retryInterval)
@@ -326,33 +328,6 @@ func (s *session) withdraw(ctx context.Context) {
 	if publisher != nil {
 		publisher.Withdraw(ctx)
 	}
-}
-
-// parkedDocument records when copies were last parked: registered so that they outlive the session.
-// That happens when a standalone node restarts and when the settings change.
-const (
-	parkedDocument = Document + "/parked"
-	parkTimeout    = 5 * time.Second
-)
-
-// park keeps the copies registered on the remote for a short time after this session stops.
-func (s *session) park() {
-	s.mu.Lock()
-	publisher := s.publisher
-	s.mu.Unlock()
-	if publisher == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), parkTimeout)
-	defer cancel()
-	if err := putTimed(ctx, s.cfg.Documents, parkedDocument, ""); err != nil {
-		_, writtenByAnotherNode := readTimed(s.cfg.Documents, parkedDocument, parkTimeout)
-		if !writtenByAnotherNode {
-			s.cfg.Logger.Warn("cannot park instances; migrated instances will briefly be missing on the remote server", "err", err)
-			return
-		}
-	}
-	publisher.Park(ctx)
 }
 
 // connect retries until the remote server is ready and its version is known. It returns false if

@@ -73,7 +73,7 @@ func (b *httpPublisher) Problem() error {
 
 // Park implements [Publisher]. It does nothing: records registered over HTTP outlive the publisher
 // anyway.
-func (b *httpPublisher) Park(context.Context) {}
+func (b *httpPublisher) Park(context.Context) Parked { return nil }
 
 // Withdraw implements [Publisher].
 func (b *httpPublisher) Withdraw(ctx context.Context) {

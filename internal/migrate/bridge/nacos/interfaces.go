@@ -18,7 +18,7 @@ type Publisher interface {
 	// would also expire the instances by itself within half a minute.
 	Withdraw(ctx context.Context)
 	// Park keeps all instances registered for [ParkedHealthy] after the publisher has stopped.
-	Park(ctx context.Context)
+	Park(ctx context.Context) Parked
 	// Wait blocks until the publisher has stopped, which it does when its context is done.
 	Wait()
 }

@@ -12,14 +12,19 @@ import (
 // standalone node, its copies are "parked": they are also registered over HTTP, where they stay
 // healthy for [ParkedHealthy] without heartbeats.
 
+// Parked has the parked instances of each service.
+type Parked map[naming.Key][]*naming.Instance
+
 // Park implements [Publisher].
-func (p *grpcPublisher) Park(ctx context.Context) {
+func (p *grpcPublisher) Park(ctx context.Context) Parked {
+	parked := Parked{}
 	var wg sync.WaitGroup
 	sem := make(chan struct{}, maxInFlight)
 	p.each(func(key naming.Key, in *naming.Instance) {
 		if !in.Healthy || ctx.Err() != nil {
 			return
 		}
+		parked[key] = append(parked[key], in)
 		sem <- struct{}{}
 		wg.Go(func() {
 			defer func() { <-sem }()
@@ -27,6 +32,7 @@ func (p *grpcPublisher) Park(ctx context.Context) {
 		})
 	})
 	wg.Wait()
+	return parked
 }
 
 // each calls f for every registered instance.

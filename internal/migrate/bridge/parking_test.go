@@ -1,0 +1,43 @@
+package bridge
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"testing"
+
+	"nactor/internal/migrate/bridge/nacos"
+	"nactor/internal/naming"
+)
+
+type oneView struct {
+	naming.Reader
+	view *naming.View
+}
+
+func (r oneView) View(naming.Key) *naming.View { return r.view }
+
+func TestParkedCopyEndsWithItsInstance(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	requests := make(chan string, 2)
+	remote := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		requests <- r.Method + " " + r.FormValue("port")
+		cancel()
+	}))
+	defer remote.Close()
+	server, err := nacos.New(nacos.Options{URL: remote.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	server.API = server.SyncAPI("2.2.3")
+	stays := &naming.Instance{IP: "127.0.0.1", Port: 1, Cluster: "C", Ephemeral: true}
+	ended := &naming.Instance{IP: "127.0.0.1", Port: 2, Cluster: "C", Ephemeral: true}
+	s := &session{server: server, cfg: Config{Views: oneView{view: &naming.View{Instances: []*naming.Instance{stays}}}}}
+	s.parked = nacos.Parked{{Namespace: "public", Group: "G", Name: "shop"}: {stays, ended}}
+	s.unparkEnded(ctx)
+	if len(requests) != 1 || <-requests != "DELETE 2" {
+		t.Error("want one request, which deletes the instance that has ended")
+	}
+}
