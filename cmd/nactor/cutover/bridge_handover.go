@@ -62,8 +62,6 @@ const (
 	switchLag = 5 * time.Second
 	// leaveTimeout is when Nactor has ended the connections that it has sent away. Some SDKs wait for that.
 	leaveTimeout = 12 * time.Second
-	// overrideHeadStart is how long instances stay for the copy of their overrides, although they may have stopped.
-	overrideHeadStart = 3 * time.Second
 
 	parallelWrites = 8
 )
@@ -100,14 +98,21 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	b.repeatChanges(ctx, writes, before, saved, inJava)
 	var repeating sync.WaitGroup
 	var failed error
-	copying, copied := context.WithTimeout(ctx, overrideHeadStart)
+	copied := make(chan struct{})
 	repeating.Go(func() {
-		defer copied()
+		defer close(copied)
 		failed = overrides.again(ctx, saved)
 	})
-	<-copying.Done()
 
-	h := handover{saved: saved, registered: b.Registered, deregistrations: deregistrations, ports: ports}
+	h := handover{saved: saved, deregistrations: deregistrations, ports: ports}
+	h.registered = func(ctx context.Context) (nacosclient.Registered, error) {
+		select {
+		case <-copied: // which needs the instances that would end next
+			return b.Registered(ctx)
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
 	h.copies = &ephemeralCopies{held: maps.Clone(saved)}
 	h.copies.publish = func(key naming.Key, rest []*naming.Instance) {
 		for _, in := range withdrawn(h.copies.held[key], rest) {

@@ -180,10 +180,10 @@ func TestBridgeHandover(t *testing.T) {
 			after: list(local(1)), overrides: [2]map[int]string{{1: "kept"}, {1: "kept"}}, input: "\n",
 			want: []string{"2 0s away", "2 0s override 1"}, wantLeft: 1,
 		},
-		"a rejected change is an error, and hardly delays the rest": {
-			before: list(local(1)), closed: map[string]error{"1": syscall.ECONNREFUSED},
+		"a rejected change is an error, and holds up only the instances that have arrived": {
+			before: list(local(1), local(2)), arrived: first, closed: map[string]error{"2": syscall.ECONNREFUSED},
 			overrides: [2]map[int]string{nil, {rejectedPort: "a"}}, input: "\n",
-			want: []string{"2 0s away", "2 30s warning", "2 3s Nactor DELETE 1"}, wantErr: true,
+			want: []string{"2 0s Nactor DELETE 2", "2 0s away", "2 30s warning"}, wantLeft: 1, wantErr: true,
 		},
 		"nobody moves without an override": {before: list(local(rejectedPort)), overrides: [2]map[int]string{{rejectedPort: "a"}}, input: "\n", wantErr: true},
 		"1.x clients keep their state": { // this Java forgets an instance at once

@@ -83,7 +83,7 @@ func (c *overrideCopier) again(ctx context.Context, local map[naming.Key][]*nami
 	var group errgroup.Group
 	c.write(ctx, due, &group, func(err error) error {
 		c.Warn(err)
-		return errors.New("some overrides have not reached Nacos, and a rerun would not copy them: repeat those edits there")
+		return errors.New("some overrides have not reached Nacos, and a rerun may not copy them: repeat those edits there")
 	})
 	return group.Wait()
 }

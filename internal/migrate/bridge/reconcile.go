@@ -100,7 +100,7 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 // mayArrive reports whether a deleted object's copy may still reach the remote. It must not pass for a new object.
 func (y *syncer) mayArrive(o *object) bool {
 	e := y.baseline.get(o.subject, o.part)
-	return o.Local == nil && o.Remote == nil && e.Fields == nil && e.Sent != nil && time.Since(e.sentAt) < maxWriteDelay
+	return o.Local == nil && o.Remote == nil && e.Sent != nil && time.Since(e.sentAt) < maxWriteDelay
 }
 
 // confirm makes a write that has taken effect the base. If the remote shows other values by now,
