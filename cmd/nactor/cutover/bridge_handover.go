@@ -98,20 +98,12 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	b.repeatChanges(ctx, writes, before, saved, inJava)
 	var repeating sync.WaitGroup
 	var failed error
-	copied := make(chan struct{})
-	repeating.Go(func() {
-		defer close(copied)
-		failed = overrides.again(ctx, saved)
-	})
+	repeating.Go(func() { failed = overrides.again(ctx, saved) })
 
 	h := handover{saved: saved, deregistrations: deregistrations, ports: ports}
 	h.registered = func(ctx context.Context) (nacosclient.Registered, error) {
-		select {
-		case <-copied: // which needs the instances that would end next
-			return b.Registered(ctx)
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		}
+		all, err := b.Registered(ctx)
+		return overrides.withoutPending(all), err // a copy needs the instances that would end next
 	}
 	h.copies = &ephemeralCopies{held: maps.Clone(saved)}
 	h.copies.publish = func(key naming.Key, rest []*naming.Instance) {

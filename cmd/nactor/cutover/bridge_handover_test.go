@@ -22,6 +22,7 @@ import (
 const (
 	persistentPort = 7
 	rejectedPort   = 8  // its override
+	foreignPort    = 80 // likewise, in another service
 	knownToJava    = 10 // the lowest port of the instances that Java has from the start
 )
 
@@ -88,13 +89,17 @@ func (c handOverCase) run(t *testing.T) {
 		Overrides: func(context.Context) (Overrides, error) {
 			all := Overrides{}
 			for port, text := range overrides {
-				all[InstanceKey{shop, online(port).Addr(), port != persistentPort}] = text
+				key := shop
+				if port == foreignPort {
+					key.Name = "another"
+				}
+				all[InstanceKey{key, online(port).Addr(), port != persistentPort}] = text
 			}
 			return all, nil
 		},
 		CopyOverrides: func(_ context.Context, list []InstanceKey) error {
 			for _, o := range list {
-				if o.Port == rejectedPort {
+				if o.Port == rejectedPort || o.Port == foreignPort {
 					return errors.New("rejected")
 				}
 				record("override", o.Port)
@@ -184,6 +189,10 @@ func TestBridgeHandover(t *testing.T) {
 			before: list(local(1), local(2)), arrived: first, closed: map[string]error{"2": syscall.ECONNREFUSED},
 			overrides: [2]map[int]string{nil, {rejectedPort: "a"}}, input: "\n",
 			want: []string{"2 0s Nactor DELETE 2", "2 0s away", "2 30s warning"}, wantLeft: 1, wantErr: true,
+		},
+		"a rejected change holds up no other service": {
+			before: list(local(1)), arrived: first, overrides: [2]map[int]string{nil, {foreignPort: "a"}}, input: "\n",
+			want: []string{"2 0s away", "2 2s Nactor DELETE 1", "2 30s warning"}, wantErr: true,
 		},
 		"nobody moves without an override": {before: list(local(rejectedPort)), overrides: [2]map[int]string{{rejectedPort: "a"}}, input: "\n", wantErr: true},
 		"1.x clients keep their state": { // this Java forgets an instance at once

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )
@@ -53,6 +55,38 @@ type overrideCopier struct {
 	BridgeHandover
 	arrived      map[InstanceKey]bool
 	seen, copied Overrides
+
+	mu      sync.Mutex
+	pending Overrides // what the second copy has yet to write; nil until it knows
+}
+
+// withoutPending leaves out the services whose overrides may still be copied.
+func (c *overrideCopier) withoutPending(all nacosclient.Registered) nacosclient.Registered {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.pending == nil {
+		return nil
+	}
+	all = maps.Clone(all)
+	for o := range c.pending {
+		delete(all, o.Key)
+	}
+	return all
+}
+
+func (c *overrideCopier) setPending(all Overrides) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.pending = Overrides{}
+	maps.Copy(c.pending, all)
+}
+
+func (c *overrideCopier) finish(done []InstanceKey) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, o := range done {
+		delete(c.pending, o)
+	}
 }
 
 func (c *overrideCopier) first(ctx context.Context, local map[naming.Key][]*naming.Instance) (err error) {
@@ -80,6 +114,7 @@ func (c *overrideCopier) again(ctx context.Context, local map[naming.Key][]*nami
 			}
 		}
 	}
+	c.setPending(due)
 	var group errgroup.Group
 	c.write(ctx, due, &group, func(err error) error {
 		c.Warn(err)
@@ -113,6 +148,7 @@ func (c *overrideCopier) write(ctx context.Context, all Overrides, group *errgro
 			group.Go(func() error {
 				ctx, cancel := context.WithTimeout(ctx, overrideTimeout)
 				defer cancel()
+				defer c.finish(chunk)
 				if err := wake.Retry(ctx, copyInterval, func() error { return c.CopyOverrides(ctx, chunk) }); err != nil {
 					return failed(fmt.Errorf("copy the overrides of %s to Nacos: %w", key, err))
 				}
