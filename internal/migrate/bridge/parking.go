@@ -2,7 +2,6 @@ package bridge
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"time"
 
@@ -51,7 +50,10 @@ func (s *session) unparkEnded(ctx context.Context) {
 				registered[in.Addr()] = true
 			}
 			s.parked[key] = slices.DeleteFunc(parked, func(in *naming.Instance) bool {
-				return !registered[in.Addr()] && s.server.API.WriteInstance(failIfHeld(ctx), http.MethodDelete, key, in) == nil
+				if s.server.Unparked(key, in) { // a record at its address is now an application's
+					return true
+				}
+				return !registered[in.Addr()] && s.server.Unpark(failIfHeld(ctx), key, in) == nil
 			})
 		}
 		if wake.Sleep(ctx, pollInterval) != nil {

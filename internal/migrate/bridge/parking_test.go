@@ -20,10 +20,12 @@ func (r oneView) View(naming.Key) *naming.View { return r.view }
 func TestParkedCopyEndsWithItsInstance(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	requests := make(chan string, 2)
+	requests := make(chan string, 3)
 	remote := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
 		requests <- r.Method + " " + r.FormValue("port")
-		cancel()
+		if r.FormValue("port") == "2" {
+			cancel()
+		}
 	}))
 	defer remote.Close()
 	server, err := nacos.New(nacos.Options{URL: remote.URL})
@@ -35,7 +37,12 @@ func TestParkedCopyEndsWithItsInstance(t *testing.T) {
 	stays := &naming.Instance{IP: "127.0.0.1", Port: 1, Cluster: "C", Ephemeral: true}
 	ended := &naming.Instance{IP: "127.0.0.1", Port: 2, Cluster: "C", Ephemeral: true}
 	s := &session{server: server, cfg: Config{Views: oneView{view: &naming.View{Instances: []*naming.Instance{stays}}}}}
-	s.parked = nacos.Parked{{Namespace: "public", Group: "G", Name: "shop"}: {stays, ended}}
+	key, published := naming.Key{Namespace: "public", Group: "G", Name: "shop"}, &naming.Instance{IP: "127.0.0.1", Port: 3, Cluster: "C", Ephemeral: true}
+	s.parked = nacos.Parked{key: {stays, published, ended}}
+	if err := server.Unpark(ctx, key, published); err != nil {
+		t.Fatal(err)
+	}
+	<-requests
 	s.unparkEnded(ctx)
 	if len(requests) != 1 || <-requests != "DELETE 2" {
 		t.Error("want one request, which deletes the instance that has ended")

@@ -107,12 +107,16 @@ func (y *syncer) mayArrive(o *object) bool {
 // that is a later change, or the server has encrypted the content.
 func (y *syncer) confirm(o *object, w sentWrite) {
 	e := y.baseline.get(o.subject, o.part)
-	e.Base = merge.Base{Fields: e.Fields.With(w.sent, slices.Collect(maps.Keys(w.sent)))}
 	if w.sent == nil {
-		e = entry{}
+		e = e.deleted()
+	} else {
+		e.Base = merge.Base{Fields: e.Fields.With(w.sent, slices.Collect(maps.Keys(w.sent)))}
 	}
 	y.baseline.set(o.subject, o.part, e)
 }
+
+// deleted returns what remains of an entry whose object is gone on both sides: a write that may still arrive.
+func (e entry) deleted() entry { return entry{Base: merge.Base{Sent: e.Sent}, sentAt: e.sentAt} }
 
 // apply merges one object, and reports whether it has written to either side. It adds an
 // acknowledged write to the remote to sent.
@@ -121,8 +125,11 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 	if o.kind == KindInstance && !y.trackInstance(o, &e) {
 		return false, nil
 	}
-	exists := o.Local != nil || o.Remote != nil
-	if (exists && o.blocked != "") || y.mayArrive(o) {
+	if exists := o.Local != nil || o.Remote != nil; exists && o.blocked != "" {
+		return false, nil
+	}
+	if y.mayArrive(o) {
+		y.baseline.set(o.subject, o.part, e.deleted())
 		return false, nil
 	}
 	p := merge.Merge(e.Base, o.State)

@@ -24,6 +24,41 @@ func (w *slowRemote) writeRemote(_ context.Context, p merge.Plan) error {
 	return os.ErrDeadlineExceeded
 }
 
+// The copy of a change times out, and then the object is deleted.
+func TestLateChangeOfADeletedObject(t *testing.T) {
+	v1, v2 := merge.Fields{"content": "1"}, merge.Fields{"content": "2"}
+	for name, tt := range map[string]struct {
+		confirmed     bool // the bridge has deleted it on the remote
+		local, remote merge.Fields
+		want          merge.Action
+	}{
+		"the copy arrives":                {true, nil, v2, merge.DeleteRemote},
+		"it is created again there":       {false, nil, v1, merge.CreateLocal},
+		"it is created again here":        {false, v1, nil, merge.CreateRemote},
+		"the copy arrives after timeouts": {false, nil, v2, merge.DeleteRemote},
+	} {
+		b, err := loadBaseline(memoryDocuments{}, Settings{ID: "id"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		y, w := &syncer{comparer: &comparer{baseline: b}}, &slowRemote{}
+		step := func(local, remote merge.Fields) *object {
+			o := &object{subject: subject{Kind: KindConfig}, State: merge.State{Local: local, Remote: remote, Absence: merge.Deleted}, writer: w}
+			_, _ = y.apply(t.Context(), o, map[string]sentWrite{})
+			return o
+		}
+		step(v1, v1)
+		step(v2, v1)
+		if tt.confirmed {
+			y.confirm(step(nil, v1), sentWrite{before: v1})
+		}
+		step(nil, nil)
+		if step(tt.local, tt.remote); w.last != tt.want {
+			t.Errorf("%s: got action %d, want %d", name, w.last, tt.want)
+		}
+	}
+}
+
 func TestLateCopyDoesNotUndoADeletion(t *testing.T) {
 	for late, want := range map[time.Duration]merge.Action{20 * time.Second: merge.DeleteRemote, 2 * maxWriteDelay: merge.CreateLocal} {
 		synctest.Test(t, func(t *testing.T) {

@@ -129,7 +129,7 @@ next:
 func (p *grpcPublisher) send(c *api.Conn, key naming.Key, all []*naming.Instance) error {
 	err := p.register(c, key, all)
 	if err == nil && time.Now().Before(p.parkedUntil) {
-		err = p.server.unpark(p.ctx, key, all)
+		err = p.server.Unpark(p.ctx, key, all...)
 	}
 	return err
 }

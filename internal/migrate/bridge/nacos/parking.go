@@ -55,12 +55,25 @@ func (p *grpcPublisher) each(f func(naming.Key, *naming.Instance)) {
 	}
 }
 
-// unpark deletes the parked instances of a service once they are registered over gRPC again.
-func (s *Server) unpark(ctx context.Context, key naming.Key, all []*naming.Instance) error {
+// parkedID identifies a parked instance.
+type parkedID struct {
+	naming.Key
+	naming.Addr
+}
+
+// Unpark deletes parked instances of a service.
+func (s *Server) Unpark(ctx context.Context, key naming.Key, all ...*naming.Instance) error {
 	for _, in := range all {
 		if err := s.API.WriteInstance(ctx, http.MethodDelete, key, in); err != nil {
 			return err
 		}
+		s.unparked.Store(parkedID{key, in.Addr()}, true)
 	}
 	return nil
+}
+
+// Unparked reports whether [Server.Unpark] has deleted an instance.
+func (s *Server) Unparked(key naming.Key, in *naming.Instance) bool {
+	_, done := s.unparked.Load(parkedID{key, in.Addr()})
+	return done
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -47,7 +48,8 @@ type Server struct {
 	// Denied is signaled when the server rejects the token, for example after its key has changed.
 	Denied wake.Signal
 
-	version atomic.Pointer[string]
+	version  atomic.Pointer[string]
+	unparked sync.Map // by [parkedID]
 
 	// The remaining fields are set by Handshake.
 	API            *api.SyncAPI
