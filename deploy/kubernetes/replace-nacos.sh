@@ -245,12 +245,14 @@ point() {
         pids+=($!)
     done <<<"$names"
     for pid in "${pids[@]}"; do wait "$pid"; done
-    await 120 "the Services to lead to $2" leads_to "$2" "$(cut -d' ' -f1 <<<"$names" | paste -sd, -)"
+    await 120 "the Services to lead to $2" leads_to "$2"
     sleep 2 # for kube-proxy, which reports no progress
 }
 
 leads_to() {
-    kube get endpointslices -l "kubernetes.io/service-name in ($2)" -o json | jq -e --arg pods "^$1-[0-9]+\$" '.items | group_by(.metadata.labels."kubernetes.io/service-name") |
+    local names
+    names=$(saved '[(.services[] | select(.spec.clusterIP != "None")), .aliases[] | .metadata.name] | join(",")')
+    kube get endpointslices -l "kubernetes.io/service-name in ($names)" -o json | jq -e --arg pods "^$1-[0-9]+\$" '.items | group_by(.metadata.labels."kubernetes.io/service-name") |
         all([.[].endpoints[]? | .targetRef.name | test($pods)] | any and all)' >/dev/null
 }
 
@@ -409,8 +411,8 @@ check_port_9849() {
     # shellcheck disable=SC2046
     kube exec "$via" -c nactor -- sh -c 'for ip; do
         [ "$(curl -gs -m 5 --noproxy "*" -o /dev/null -w "%{num_connects}" "http://$ip:9849")" != 0 ] || exit; done' - $(nacos_ips) 2>/dev/null ||
-        die "Nactor's pods cannot connect to Nacos's port 9849, without which the switch would undo what applications change meanwhile.
-Allow those connections, or set SKIP_PORT_9849=true. Nothing was changed"
+        die "Nactor's pods cannot connect to Nacos's port 9849, without which changes during the move can be undone.
+Allow those connections, or set SKIP_PORT_9849=true. No application has moved"
 }
 kinds() { if shares_database; then echo switches,services; else echo namespaces,users,permissions,switches,services; fi; }
 
@@ -692,8 +694,19 @@ copy_health_checks() {
     jq -c "$JQ$CLUSTERS" <<<"$all" | to_nacos "the health checks"
 }
 
+# settings prints the requests that set those of all services. The field .default marks those that a new Nacos does not need.
+settings() { configured | jq -c "$JQ"'{method: "PUT", path: "/v1/ns/service", query, default: (.configured | not)}, '"$CLUSTERS"; }
+
+# copy_settings copies what differs from $copied_settings, and updates that.
 copy_settings() {
-    configured | jq -c "$JQ"'(select(.configured) | {method: "PUT", path: "/v1/ns/service", query}), '"$CLUSTERS" | to_nacos "the service settings"
+    local now
+    now=$(settings)
+    jq -c --slurpfile old <(echo "$copied_settings") -n '($old | map({(tojson): true}) | add) as $same | ($old | map({(.query | .namespaceId + .serviceName): true}) | add) as $known |
+        inputs | select(($same[tojson] | not) and ((.default | not) or $known[.query | .namespaceId + .serviceName]))' <<<"$now" | to_nacos "the service settings"
+    copied_settings=$now
+}
+
+copy_switches() {
     dump switches | jq -c '{entry, value: (if .entry == "pushVersion" then .value | split(",")[] else .value end), debug: false} |
         {method: "PUT", path: "/v1/ns/operator/switches", query: .}' | to_nacos "the switches"
 }
@@ -711,7 +724,7 @@ all_have_left() {
         jq -e "(.data // .) | .problem == null and (.here // 0) <= ([$before, $after] | min)" <<<"$status" >/dev/null
 }
 
-# Nacos does not notice what Nactor writes to the database.
+# Nacos does not watch the database. Nactor notifies it of recent changes while the bridge runs, and this loads all others.
 reload_configs() { jq -Rc '{host: ., method: "POST", path: "/v1/cs/ops/localCache"}' <<<"$ips" | fetch >/dev/null; }
 
 # config_keys prints Nactor's configs as queries, except those that Nacos cannot serve over HTTP: it has stored
@@ -729,8 +742,8 @@ compare_configs() {
         agree "Nacos serves other configs than its database or Nactor has" '(.body | objects | select(.dataId and .md5) | .md5) // .md5' reload_configs
 }
 
-# keep_reloading does that every second from a pod of Nacos, for as long as $tmp.reload exists and this script runs,
-# and then until the clients have moved without it.
+# keep_reloading stands in for the notifications, which need port 9849. It reloads every second from a pod of Nacos,
+# for as long as $tmp.reload exists and this script runs, and then until the clients have moved without it.
 keep_reloading() {
     : >"$tmp.reload"
     # shellcheck disable=SC2046
@@ -802,6 +815,7 @@ abandon() {
 }
 
 back() {
+    local copied_settings=''
     [[ ! $phase =~ ^(installed|returned)$ ]] || die "there is no switch of $nacos to undo"
     [ "$phase" = nacos ] || shares_database || die "Nacos cannot read Nactor's embedded storage: install it under other names, and use a bridge (docs/migration.md)"
     if [ "${ABANDON_NACTOR:-}" = true ]; then
@@ -825,12 +839,14 @@ back() {
         sleep $((dns_wait / 2)) # 30 s after its start, a node may load another's snapshot over its own instances
         say "copying the data"
         ips=$(nacos_ips)
+        [ "${SKIP_PORT_9849:-}" = true ] || check_port_9849
         check_database
         warm_up
         copy_health_checks
         fill_nacos
         await_copied 900 local
         copy_settings
+        copy_switches
         compare_lists "$ips" '.ip, .port, .weight + 0, (.metadata // {} | del(."nactor.bridge"))'
         compare_configs
         has_started || die "a pod of $nacos has restarted: run this command again"
@@ -840,16 +856,19 @@ back() {
         await 900 "the pods of $nacos to form a cluster" has_started
         fill_nacos
         await_copied 180 local
+        if leads_to "$nacos"; then copied_settings=$(settings); fi # Nacos may have later ones
     fi
     if [ "$phase" = returning ]; then
+        copy_settings
         say "switching; Ctrl-C is ignored until the clients have moved"
         ips=$(nacos_ips)
         trap '' INT HUP
-        keep_reloading
+        [ "${SKIP_PORT_9849:-}" != true ] || keep_reloading
         check_health false
         move_clients
-        rm "$tmp.reload"
+        rm -f "$tmp.reload"
         check_health true
+        copy_settings
         trap - INT HUP
         [ -z "$(headless)" ] || write_hosts ''
         say "waiting for the applications"

@@ -206,13 +206,14 @@ scene_replace() {
 
     step "  back, with what has changed since, after interruptions, and with a pod down"
     renumber 2 3
-    api PUT '/ns/service?serviceName=orders&protectThreshold=0.25' >/dev/null
+    api PUT '/ns/service?serviceName=orders&protectThreshold=0.5' >/dev/null
     rm want
     kubectl exec nactor-0 -- target/nactor instance online orders 127.0.0.1:2 >/dev/null
     kubectl exec nactor-0 -- target/nactor instance offline orders 127.0.0.1:3 >/dev/null
     expect "1=5 2=1"
     interrupt back 'copying the data'
     interrupt back '= switching'
+    api PUT '/ns/service?serviceName=orders&protectThreshold=0.25' >/dev/null
     kubectl delete pod nacos-1 >/dev/null
     interrupt_all back '= switching' lead_to_nacos
     eventually have_left_nactor # the command in the pod goes on alone

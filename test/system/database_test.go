@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"nactor/persistence/database/databasetest"
+	"nactor/test/harness/nacostest"
 	"nactor/test/harness/proctest"
 	"nactor/test/harness/tier"
 )
@@ -219,6 +220,30 @@ func TestDatabaseSharedWithJava(t *testing.T) {
 		if !slices.Contains(notified, "dataId="+id+"&group=G") {
 			t.Fatalf("the Java node was not notified of %s, of %d", id, len(acked))
 		}
+	}
+}
+
+// In a rollback, Nacos has loaded its configs before the bridge starts.
+func TestHandOverNotifiesNacos(t *testing.T) {
+	t.Parallel()
+	node := proctest.Start(t, t.TempDir(), databasetest.Start(t, databasetest.MySQL).Create(t, "nacos").ServerArgs()...)
+	s := &bridgeTest{t, newClient(t, node.Addr), nacostest.Start(t, "2.2.0")}
+	var notified sync.Map
+	s.remote.Intercept(func(_ http.ResponseWriter, r *http.Request) bool {
+		isNotification := strings.HasSuffix(r.URL.Path, "/dataChange")
+		if isNotification {
+			notified.Store(r.FormValue("dataId"), true)
+		}
+		return isNotification
+	})
+	s.local.must(http.MethodPost, configs, config("earlier", "x"))
+	s.start("--hand-over", "--services", "*")
+	s.local.must(http.MethodPost, configs, config("later", "x"))
+	for _, id := range []string{"earlier", "later"} {
+		proctest.Eventually(t, proctest.Timeout, "a notification of "+id, func() bool {
+			_, found := notified.Load(id)
+			return found
+		})
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"nactor/internal/configs/center"
 	"nactor/internal/configs/notify"
 	"nactor/internal/events"
+	"nactor/internal/migrate/bridge"
 	"nactor/internal/naming"
 	"nactor/internal/rollout"
 	"nactor/internal/settings"
@@ -111,14 +112,17 @@ func (n *Node) openDatabase(ctx context.Context) (_ platformData, err error) {
 		Header:      n.java.ServerHeader(),
 		ContextPath: n.cfg.ContextPath,
 	})
+	// In a rollback, Nacos is back on this database. It is no member, so it gets no server identity.
+	toRemote := notify.New(notify.Config{Logger: n.logs.Main, Nodes: func() []string { return bridge.HandOverNodes(n.store) }})
 	toNactor := dbnotify.Notifier{Peers: n.directory.LivePeers, Send: n.send}
-	n.run(n.database.Run, toJava.Run) // a stopping node still serves reads and writes
+	n.run(n.database.Run, toJava.Run, toRemote.Run) // a stopping node still serves reads and writes
 	shared := database.Shared{
 		Store:           n.database,
 		AccountsChanged: toNactor.AccountsChanged,
 		AllChanged:      toNactor.AllChanged,
 		ConfigsChanged: func(names []configs.Name) {
 			toJava.Changed(names...)
+			toRemote.Changed(names...)
 			toNactor.ConfigsChanged(names)
 		},
 	}

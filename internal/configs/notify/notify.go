@@ -5,20 +5,16 @@ import (
 	"log/slog"
 	"maps"
 	"net/http"
-	"net/url"
-	"slices"
-	"strconv"
 	"sync"
 	"time"
 
 	"nactor/internal/configs"
-	"nactor/internal/nacosclient"
 	"nactor/internal/sys/wake"
 )
 
 // Config configures a [Notifier].
 type Config struct {
-	// Nodes returns the Java nodes as ip:port, and is polled. A new node is notified of recent
+	// Nodes returns the Java nodes as ip:port or URLs, and is polled. A new node is notified of recent
 	// changes; one that has left is dropped.
 	Nodes  func() []string
 	Header http.Header // added to each request, e.g. the server identity; may be nil
@@ -73,7 +69,7 @@ type node struct {
 	stop    context.CancelFunc
 
 	mu         sync.Mutex
-	pending    map[configs.Name]struct{}
+	pending    map[configs.Name]time.Time
 	overflowed bool // notifications have been dropped
 }
 
@@ -82,27 +78,26 @@ func (n *Notifier) Changed(names ...configs.Name) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, name := range names {
+		c := change{name, time.Now()}
 		if _, known := n.recent[name]; known || len(n.recent) < n.cfg.MaxPending {
-			n.recent[name] = time.Now()
+			n.recent[name] = c.at
 		}
-	}
-	for _, to := range n.nodes {
-		if to.add(n.cfg.MaxPending, names) {
-			n.cfg.Logger.Warn(missedChanges, "node", to.address)
+		for _, to := range n.nodes {
+			if to.add(n.cfg.MaxPending, c) {
+				n.cfg.Logger.Warn(missedChanges, "node", to.address)
+			}
 		}
 	}
 }
 
-// add queues notifications, and reports whether the queue has overflowed for the first time.
-func (t *node) add(limit int, names []configs.Name) (full bool) {
+// add queues a notification, and reports whether the queue has overflowed for the first time.
+func (t *node) add(limit int, c change) (full bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for _, name := range names {
-		if _, ok := t.pending[name]; !ok && len(t.pending) >= limit {
-			full, t.overflowed = !t.overflowed, true
-			break
-		}
-		t.pending[name] = struct{}{}
+	if at, queued := t.pending[c.Name]; !queued && len(t.pending) >= limit {
+		full, t.overflowed = !t.overflowed, true
+	} else if c.at.After(at) {
+		t.pending[c.Name] = c.at
 	}
 	t.wake.Send()
 	return full
@@ -138,8 +133,10 @@ func (n *Notifier) flush(ctx context.Context) {
 	var wg sync.WaitGroup
 	for _, t := range nodes {
 		wg.Go(func() {
-			for name, ok := t.take(); ok; name, ok = t.take() {
-				if err := n.notify(ctx, t.address, name); err != nil {
+			s := n.newSender(t.address)
+			defer s.close()
+			for c, ok := t.take(); ok; c, ok = t.take() {
+				if err := s.send(ctx, c); err != nil {
 					n.cfg.Logger.Warn(missedChanges, "node", t.address, "err", err)
 					return
 				}
@@ -166,9 +163,8 @@ func (n *Notifier) refreshNodes(ctx context.Context, wg *sync.WaitGroup) {
 	}
 	for address := range current {
 		if n.nodes[address] == nil {
-			t := &node{address: address, wake: wake.New(), pending: map[configs.Name]struct{}{}}
+			t := &node{address: address, wake: wake.New(), pending: maps.Clone(n.recent)}
 			n.nodes[address] = t
-			t.add(n.cfg.MaxPending, slices.Collect(maps.Keys(n.recent)))
 			var nodeCtx context.Context
 			nodeCtx, t.stop = context.WithCancel(ctx)
 			wg.Go(func() { n.serve(nodeCtx, t) })
@@ -178,9 +174,11 @@ func (n *Notifier) refreshNodes(ctx context.Context, wg *sync.WaitGroup) {
 
 // serve sends one node's notifications in sequence, retrying with exponential backoff.
 func (n *Notifier) serve(ctx context.Context, t *node) {
+	s := n.newSender(t.address)
+	defer s.close()
 	backoff := minBackoff
 	for {
-		name, ok := t.take()
+		c, ok := t.take()
 		if !ok {
 			select {
 			case <-t.wake:
@@ -189,12 +187,12 @@ func (n *Notifier) serve(ctx context.Context, t *node) {
 				return
 			}
 		}
-		err := n.notify(ctx, t.address, name)
+		err := s.send(ctx, c)
 		if err == nil {
 			backoff = minBackoff
 			continue
 		}
-		t.add(n.cfg.MaxPending, []configs.Name{name})
+		t.add(n.cfg.MaxPending, c)
 		if ctx.Err() != nil {
 			return
 		}
@@ -211,33 +209,13 @@ func (n *Notifier) serve(ctx context.Context, t *node) {
 }
 
 // take removes and returns a pending notification.
-func (t *node) take() (name configs.Name, ok bool) {
+func (t *node) take() (c change, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for name = range t.pending {
+	for name, at := range t.pending {
 		delete(t.pending, name)
-		return name, true
+		return change{name, at}, true
 	}
 	t.overflowed = false
-	return name, false
-}
-
-// notify asks a node to reload a config from the database.
-func (n *Notifier) notify(ctx context.Context, address string, name configs.Name) error {
-	q := url.Values{"dataId": {name.DataID}, "group": {name.Group}}
-	if name.Namespace != "" {
-		q.Set("tenant", name.Namespace)
-	}
-	if tag := name.Variant.Tag(); tag != "" {
-		q.Set("tag", tag)
-	}
-	header := http.Header{}
-	maps.Copy(header, n.cfg.Header)
-	header.Set("lastModified", strconv.FormatInt(time.Now().UnixMilli(), 10))
-	if name.Variant == configs.Beta {
-		header.Set("isBeta", "true")
-	}
-	java := nacosclient.New(address, nacosclient.Options{Header: header, HTTP: &n.client, ContextPath: n.cfg.ContextPath})
-	_, err := java.Get(ctx, "/v1/cs/communication/dataChange", q)
-	return err
+	return c, false
 }

@@ -2,10 +2,12 @@ package notify
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"nactor/internal/configs"
+	"nactor/test/harness/nacostest"
 )
 
 // start runs a notifier with one fake Java node, and returns the requests that the node receives.
@@ -73,6 +76,31 @@ func TestRequestFormat(t *testing.T) {
 		n.Changed(tt.name)
 		if got := next(t, requests); got != path+tt.want {
 			t.Errorf("%v: got %q, want %q", tt.name, got, path+tt.want)
+		}
+	}
+}
+
+// Nacos after 2.2.0 takes them only over gRPC. A node that is found later gets the time of the write.
+func TestOverGRPC(t *testing.T) {
+	address, requests := nacostest.StartMember(t)
+	n := New(Config{Nodes: func() []string { return []string{address} }, Logger: slog.New(slog.DiscardHandler)})
+	key := configs.Key{Namespace: "dev", Group: "G", DataID: "a"}
+	n.recent[configs.Name{Key: key}] = time.Now().Add(-time.Minute)
+	want := fmt.Sprintf(`{"beta":false,"dataId":"a","grayName":"","group":"G","lastModified":%d,"tag":"","tenant":"dev"}`, n.recent[configs.Name{Key: key}].UnixMilli())
+	ctx, cancel := context.WithCancel(t.Context())
+	var wg sync.WaitGroup
+	wg.Go(func() { n.Run(ctx) })
+	t.Cleanup(func() { cancel(); wg.Wait() })
+	if got := next(t, requests); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	for variant, want := range map[configs.Variant]string{
+		configs.Beta:            `"beta":true,.*"grayName":"beta",.*"tag":"",`,
+		configs.TagVariant("t"): `"beta":false,.*"grayName":"tag_t",.*"tag":"t",`,
+	} {
+		n.Changed(configs.Name{Key: key, Variant: variant})
+		if got := next(t, requests); !regexp.MustCompile(want).MatchString(got) {
+			t.Errorf("got %s, want %s", got, want)
 		}
 	}
 }

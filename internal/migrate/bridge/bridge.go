@@ -122,7 +122,7 @@ func (b *Bridge) Run(ctx context.Context) {
 		if s := b.current(); s != nil && s.shouldFailOver() {
 			stop(false)
 			serverIndex++
-			stop = b.startSession(ctx, current, serverIndex, active, s, nil)
+			stop = b.startSession(ctx, current, serverIndex, active, s, s.parked)
 		}
 		if s := b.current(); s != nil {
 			s.setLeader(role == RoleLeader)
@@ -148,13 +148,7 @@ func (b *Bridge) Run(ctx context.Context) {
 }
 
 // Settings reads the settings from the store.
-func (b *Bridge) Settings() (Settings, error) {
-	document, _, err := b.cfg.Documents.Document(Document)
-	if err != nil {
-		return Settings{}, err
-	}
-	return readSettings(document)
-}
+func (b *Bridge) Settings() (Settings, error) { return storedSettings(b.cfg.Documents) }
 
 // park keeps the session's copies registered on the remote for a short time after the session
 // stops, so that they survive a restart.

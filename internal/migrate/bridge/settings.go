@@ -41,6 +41,22 @@ func readSettings(document []byte) (s Settings, err error) {
 	return s, err
 }
 
+func storedSettings(store Documents) (Settings, error) {
+	document, _, err := store.Document(Document)
+	if err != nil {
+		return Settings{}, err
+	}
+	return readSettings(document)
+}
+
+// HandOverNodes returns the remote's nodes while a bridge is set up for a hand-over.
+func HandOverNodes(store Documents) []string {
+	if s, err := storedSettings(store); err == nil && s.On() && s.HandOver {
+		return s.addresses()
+	}
+	return nil
+}
+
 // On reports whether a bridge is configured.
 func (s Settings) On() bool { return s.To != "" }
 
