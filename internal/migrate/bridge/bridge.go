@@ -97,6 +97,7 @@ func (b *Bridge) Run(ctx context.Context) {
 	}()
 	var current Settings             // of the running session
 	loaded := false                  // the settings have been read at least once
+	var reconfigured time.Time       // when current was set
 	var lastActive time.Time         // when this node last had a role
 	wasLeader, clean := false, false // clean: no stale mirrored instances remain
 	mirrored := false                // this node may have registered mirrored instances
@@ -116,12 +117,15 @@ func (b *Bridge) Run(ctx context.Context) {
 				parked = b.park() // keeps the copies until the next session is up
 			}
 			stop(!sameRemote)
-			current, clean = desired, false
+			current, clean, reconfigured = desired, false, time.Now()
 			stop = b.startSession(ctx, desired, serverIndex, active, nil, parked)
 		}
 		if s := b.current(); s != nil && s.shouldFailOver() {
 			stop(false)
 			serverIndex++
+			if time.Since(reconfigured) > nacos.ParkedHealthy { // by now, a record may be an application's
+				s.parked = nil
+			}
 			stop = b.startSession(ctx, current, serverIndex, active, s, s.parked)
 		}
 		if s := b.current(); s != nil {

@@ -102,6 +102,9 @@ func Merge(base Base, s State) Plan {
 	if base.Deleting && s.Remote == nil {
 		base = Base{}
 	}
+	if base.Fields == nil && s.Local == nil && len(base.Sent.Differing(s.Remote)) > 0 { // not the late copy of a deleted object
+		base.Sent = nil
+	}
 	for name, sent := range base.Sent {
 		if value, known := s.Remote[name]; known && value == sent {
 			base.Fields = base.Fields.With(base.Sent, []string{name})

@@ -66,6 +66,7 @@ func TestMerge(t *testing.T) {
 		{base: "aa", local: "ca", remote: "ba", sent: "b?", want: "pull push x"},
 		{base: "aa", local: "ca", remote: "aa", sent: "b?", want: "pull push x"},
 		{base: "-", local: "-", remote: "bb", sent: "bb", absence: Deleted, want: "delete remote"},
+		{base: "-", local: "-", remote: "bc", sent: "bb", absence: Deleted, want: "create local"},
 	} {
 		base := Base{Fields: fields(tt.base), Early: tt.early}
 		if tt.sent != "" {
