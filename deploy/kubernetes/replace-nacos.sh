@@ -140,6 +140,7 @@ shares_database() { kube get statefulset "$name" -o json | jq -e 'any(.spec.temp
 responds() { printf '{"host": "%s", "path": "/v1/ns/instance/list", "query": {"serviceName": "a"}}' "$@" | fetch >/dev/null; }
 ready_pods() { pods "$1" | jq -c '.items[] | select(.metadata.deletionTimestamp == null and any(.status.conditions[]?; .type == "Ready" and .status == "True"))'; }
 is_gone() { [ "$(nacos_pods)" = '[]' ]; }
+delete_nacos_pods() { is_gone || nacos_pods | jq '.[]' | kube delete -f - --ignore-not-found >/dev/null; }
 container() { kube get statefulset "$nacos" -o json | jq -r '.spec.template.spec.containers | (map(select(.name == "nacos")) + .)[0].name'; }
 
 # keeps_data: Nacos's data directory outlasts its pods.
@@ -661,12 +662,14 @@ has_started() {
         jq -es --argjson n "$(saved .replicas)" 'length == $n and ($n == 1 or all(.data | map(select(.state == "UP")) | length == $n))' >/dev/null
 }
 
-# A rerun keeps a bridge that knows one of the pods. To change it would register every instance anew.
+# bridge_knows all|any: of Nacos's pods.
+bridge_knows() { bridge_is ".handOver and ((.to | split(\",\")) as \$to | $(nacos_ips | jq -Rnc '[inputs | "http://\(.):8848"]') | $1(IN(\$to[])))" 2>/dev/null; }
+
+# To change the bridge registers every instance anew, so a rerun avoids that once applications use Nacos.
 fill_nacos() {
-    local known
-    known=$(nacos_ips | jq -Rnc '[inputs | "http://\(.):8848"]')
-    { bridge_is ".handOver and any(.to | split(\",\")[]; IN(${known}[]))" && (await 30 "the bridge" bridge_is '.problem == null'); } 2>/dev/null ||
-        set_bridge --hand-over --services '*'
+    local needed=all
+    if leads_to "$nacos"; then needed=any; fi
+    { bridge_knows $needed && (await 30 "the bridge" bridge_is '.problem == null'); } 2>/dev/null || set_bridge --hand-over --services '*'
     await_bridge
 }
 
@@ -694,16 +697,17 @@ copy_health_checks() {
     jq -c "$JQ$CLUSTERS" <<<"$all" | to_nacos "the health checks"
 }
 
-# settings prints the requests that set those of all services. The field .default marks those that a new Nacos does not need.
-settings() { configured | jq -c "$JQ"'{method: "PUT", path: "/v1/ns/service", query, default: (.configured | not)}, '"$CLUSTERS"; }
-
-# copy_settings copies what differs from $copied_settings, and updates that.
+# copy_settings all|changed. The ConfigMap has the last copy's requests, because Nacos may have later edits of the others.
 copy_settings() {
-    local now
-    now=$(settings)
-    jq -c --slurpfile old <(echo "$copied_settings") -n '($old | map({(tojson): true}) | add) as $same | ($old | map({(.query | .namespaceId + .serviceName): true}) | add) as $known |
-        inputs | select(($same[tojson] | not) and ((.default | not) or $known[.query | .namespaceId + .serviceName]))' <<<"$now" | to_nacos "the service settings"
-    copied_settings=$now
+    local copied now
+    copied=$(kube get configmap "$nacos-replaced" -o 'jsonpath={.data.settings}')
+    [ -z "$copied" ] || copied=$(openssl base64 -d -A <<<"$copied" | gzip -d)
+    now=$(configured | jq -c "$JQ"'{method: "PUT", path: "/v1/ns/service", query, default: (.configured | not)}, '"$CLUSTERS")
+    jq -cn --arg which "$1" --slurpfile copied <(echo "$copied") 'def service: .query | .namespaceId + .serviceName;
+        INDEX($copied[]; tojson) as $same | INDEX($copied[]; service) as $had | inputs |
+        select(if .default then $had[service] else $which == "all" or ($same[tojson] | not) end)' <<<"$now" | to_nacos "the service settings"
+    jq -c 'select(.default | not)' <<<"$now" | gzip | openssl base64 -A | jq -Rs '{data: {settings: .}}' >"$tmp"
+    kube patch configmap "$nacos-replaced" --patch-file "$tmp" >/dev/null
 }
 
 copy_switches() {
@@ -742,7 +746,7 @@ compare_configs() {
         agree "Nacos serves other configs than its database or Nactor has" '(.body | objects | select(.dataId and .md5) | .md5) // .md5' reload_configs
 }
 
-# keep_reloading stands in for the notifications, which need port 9849. It reloads every second from a pod of Nacos,
+# keep_reloading stands in for the notifications where they cannot arrive. It reloads every second from a pod of Nacos,
 # for as long as $tmp.reload exists and this script runs, and then until the clients have moved without it.
 keep_reloading() {
     : >"$tmp.reload"
@@ -805,7 +809,7 @@ abandon() {
     kube scale statefulset "$name" --replicas=0 >/dev/null # its clients and its bridge must leave
     restore_headless
     # Only a restart ends what set_switch has set.
-    [ "$phase" != switching ] || is_gone || nacos_pods | jq '.[]' | kube delete -f - --ignore-not-found >/dev/null
+    [ "$phase" != switching ] || delete_nacos_pods
     write_hosts '' 2>/dev/null || true # a pod that starts later has no such lines
     kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
     await 900 "the pods of $nacos" is_ready "$nacos"
@@ -815,7 +819,6 @@ abandon() {
 }
 
 back() {
-    local copied_settings=''
     [[ ! $phase =~ ^(installed|returned)$ ]] || die "there is no switch of $nacos to undo"
     [ "$phase" = nacos ] || shares_database || die "Nacos cannot read Nactor's embedded storage: install it under other names, and use a bridge (docs/migration.md)"
     if [ "${ABANDON_NACTOR:-}" = true ]; then
@@ -834,6 +837,7 @@ back() {
     fi
     if [ "$phase" = filling ]; then
         say "starting Nacos, which applications do not see yet"
+        bridge_is .handOver 2>/dev/null || delete_nacos_pods # those of an earlier run have missed config changes
         kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
         await 900 "the pods of $nacos to form a cluster" has_started
         sleep $((dns_wait / 2)) # 30 s after its start, a node may load another's snapshot over its own instances
@@ -845,7 +849,7 @@ back() {
         copy_health_checks
         fill_nacos
         await_copied 900 local
-        copy_settings
+        copy_settings all
         copy_switches
         compare_lists "$ips" '.ip, .port, .weight + 0, (.metadata // {} | del(."nactor.bridge"))'
         compare_configs
@@ -856,19 +860,18 @@ back() {
         await 900 "the pods of $nacos to form a cluster" has_started
         fill_nacos
         await_copied 180 local
-        if leads_to "$nacos"; then copied_settings=$(settings); fi # Nacos may have later ones
     fi
     if [ "$phase" = returning ]; then
-        copy_settings
+        copy_settings changed
         say "switching; Ctrl-C is ignored until the clients have moved"
         ips=$(nacos_ips)
         trap '' INT HUP
-        [ "${SKIP_PORT_9849:-}" != true ] || keep_reloading
+        if [ "${SKIP_PORT_9849:-}" = true ] || ! bridge_knows all; then keep_reloading; fi
         check_health false
         move_clients
         rm -f "$tmp.reload"
         check_health true
-        copy_settings
+        copy_settings changed
         trap - INT HUP
         [ -z "$(headless)" ] || write_hosts ''
         say "waiting for the applications"
@@ -928,7 +931,7 @@ namespace=
 if [ "${1:-}" = -n ] && [ $# -gt 1 ]; then namespace=$2 && shift 2; fi
 [[ $# -ge 2 && $1 =~ ^(install|switch|back|remove)$ ]] || usage
 [[ $# = 2 || $1 =~ ^(install|remove)$ ]] || usage
-for program in kubectl helm jq openssl; do command -v $program >/dev/null || die "$program is not installed"; done
+for program in kubectl helm jq openssl gzip; do command -v $program >/dev/null || die "$program is not installed"; done
 [ -n "$namespace" ] || namespace=$(kubectl config view --minify -o 'jsonpath={..namespace}')
 namespace=${namespace:-default} nacos=$2 user=${NACTOR_USER:-nacos} dns_wait=${DNS_WAIT:-70}
 [[ $dns_wait =~ ^(0|[1-9][0-9]*)$ ]] || die "DNS_WAIT is not a number of seconds"
