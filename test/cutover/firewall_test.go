@@ -182,7 +182,11 @@ func testRebootKeepsPortsClosed(c *cluster) {
 	boot := exec.Command("sh", filepath.Join(n.Home, "bin", "startup.sh"))
 	boot.Env = n.Env
 	must(c.t, boot.Run())
-	c.startJava(n) // the simulated script starts nothing
+	n.Launch(c.flags...) // the simulated script starts nothing
+	proctest.Eventually(c.t, proctest.Timeout, "Java responds to a member", func() error { // the rule rejects list queries
+		_, err := nacosclient.New(n.Addr, nacosclient.Options{}).State(c.t.Context())
+		return err
+	})
 	if got, err := outsideView(c.t.Context(), n); !errors.Is(err, syscall.ECONNREFUSED) {
 		c.t.Errorf("after the reboot, a client got\n%s(%v), want a closed port", got, err)
 	}
