@@ -57,6 +57,7 @@ type Membership struct {
 	events      chan serf.Event
 	wake        wake.Signal     // something may have changed
 	announcing  chan struct{}   // semaphore that serializes announcements
+	toSync      chan string     // a gossip address; see [Membership.PingAndSync]
 	unconfirmed atomic.Bool     // the last broadcast of the tags was not confirmed
 	alone       atomic.Bool     // the last attempt to join found no other node
 	ctx         context.Context // canceled by Stop
@@ -97,7 +98,7 @@ func Join(cfg Gossip) (*Membership, error) {
 		cfg.Lookup = systemLookup
 	}
 	m := &Membership{
-		cfg: cfg, events: make(chan serf.Event, 256), wake: wake.New(), announcing: make(chan struct{}, 1),
+		cfg: cfg, events: make(chan serf.Event, 256), wake: wake.New(), announcing: make(chan struct{}, 1), toSync: make(chan string, 1),
 		self: cfg.Self, suspects: map[string]suspicion{}, unresponsive: map[string]bool{}, responded: map[string]bool{},
 	}
 	startID, err := nextStartID(cfg.Snapshot, time.Now())
@@ -144,6 +145,7 @@ func Join(cfg Gossip) (*Membership, error) {
 	m.wg.Go(m.drainEvents)
 	m.wg.Go(m.rebuildLoop)
 	m.wg.Go(m.joinLoop)
+	m.wg.Go(m.syncLoop)
 	return m, nil
 }
 

@@ -99,12 +99,43 @@ func (m *Membership) aliveInGossip(process string) bool {
 }
 
 // Ping probes a member directly and reports whether it responded within probeTimeout.
-func (m *Membership) Ping(member *Member) bool {
+func (m *Membership) Ping(member *Member) bool { return m.ping(member) != nil }
+
+// ping returns the address at which a member has responded, or nil.
+func (m *Membership) ping(member *Member) net.Addr {
 	for _, s := range m.serf.Members() {
 		if s.Name == member.Process {
-			_, err := m.serf.Memberlist().Ping(s.Name, &net.UDPAddr{IP: s.Addr, Port: int(s.Port)})
-			return err == nil
+			addr := &net.UDPAddr{IP: s.Addr, Port: int(s.Port)}
+			if _, err := m.serf.Memberlist().Ping(s.Name, addr); err == nil {
+				return addr
+			}
+			break
 		}
 	}
-	return false
+	return nil
+}
+
+// PingAndSync is like Ping, and then fetches the member's tags in the background. In a partition, gossip can
+// spend all transmissions of an update on unreachable nodes.
+func (m *Membership) PingAndSync(member *Member) bool {
+	addr := m.ping(member)
+	if addr == nil {
+		return false
+	}
+	select {
+	case m.toSync <- addr.String():
+	default:
+	}
+	return true
+}
+
+func (m *Membership) syncLoop() {
+	for {
+		select {
+		case addr := <-m.toSync:
+			_, _ = m.serf.Memberlist().Join([]string{addr}) // the next ping retries
+		case <-m.ctx.Done():
+			return
+		}
+	}
 }

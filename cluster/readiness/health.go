@@ -41,7 +41,7 @@ func (rd *Controller) WatchProgress(ctx context.Context) {
 	var standing cluster.Standing
 	for {
 		rd.announceProgress()
-		v := standing.Update(gossip.Members(), *gossip.Self(), rd.dir.VoterIDs(), gossip.Ping)
+		v := standing.Update(gossip.Members(), *gossip.Self(), rd.dir.VoterIDs(), gossip.PingAndSync)
 		rd.lasting.Store(&v)
 		if v.Yield || v.Isolated {
 			rd.wake.Send()
