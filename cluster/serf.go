@@ -57,7 +57,7 @@ type Membership struct {
 	events      chan serf.Event
 	wake        wake.Signal     // something may have changed
 	announcing  chan struct{}   // semaphore that serializes announcements
-	toSync      chan string     // a gossip address; see [Membership.PingAndSync]
+	toSync      chan string     // name/address of a member; see [Membership.PingAndSync]
 	unconfirmed atomic.Bool     // the last broadcast of the tags was not confirmed
 	alone       atomic.Bool     // the last attempt to join found no other node
 	ctx         context.Context // canceled by Stop

@@ -123,7 +123,7 @@ func (m *Membership) PingAndSync(member *Member) bool {
 		return false
 	}
 	select {
-	case m.toSync <- addr.String():
+	case m.toSync <- member.Process + "/" + addr.String(): // the transport selects a tunnel by name
 	default:
 	}
 	return true
