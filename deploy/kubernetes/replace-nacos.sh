@@ -7,7 +7,7 @@
 # The ConfigMap STATEFULSET-replaced has the original Services, and the phase from which a rerun goes on:
 #   installed -> nacos -> switching -> nactor -> removing
 #                                      nactor -> filling -> returning -> nacos -> returned
-# The command switch also leads out of filling and returning.
+# The command switch also leads out of filling and returning. Until a name has returned, a rerun fills Nacos again.
 # shellcheck disable=SC2016 # jq and the pods' shells expand these
 set -euo pipefail
 shopt -s inherit_errexit 2>/dev/null || true
@@ -665,6 +665,14 @@ has_started() {
 # bridge_knows all|any: of Nacos's pods.
 bridge_knows() { bridge_is ".handOver and ((.to | split(\",\")) as \$to | $(nacos_ips | jq -Rnc '[inputs | "http://\(.):8848"]') | $1(IN(\$to[])))" 2>/dev/null; }
 
+# Pods of an earlier run that its bridge does not know have missed config changes.
+delete_unknown_pods() {
+    local known unknown
+    known=$(nactor bridge status --json | jq -r '(.data // .) | select(.handOver).to')
+    unknown=$(nacos_pods | jq -c --arg known "$known" '.[] | select(.status.podIP as $ip | $known | contains("//\($ip):") or contains("[\($ip)]") | not)')
+    [ -z "$unknown" ] || kube delete -f - --ignore-not-found <<<"$unknown" >/dev/null
+}
+
 # To change the bridge registers every instance anew, so a rerun avoids that once applications use Nacos.
 fill_nacos() {
     local needed=all
@@ -835,9 +843,16 @@ back() {
         clear_volumes
         set_phase filling
     fi
+    if [ "$phase" = returning ]; then
+        await_hand_over
+        if leads_to "$name"; then # no application uses Nacos yet, and a restart may have emptied it
+            check_health "$(saved .healthCheckEnabled)"
+            set_phase filling
+        fi
+    fi
     if [ "$phase" = filling ]; then
         say "starting Nacos, which applications do not see yet"
-        bridge_is .handOver 2>/dev/null || delete_nacos_pods # those of an earlier run have missed config changes
+        delete_unknown_pods
         kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
         await 900 "the pods of $nacos to form a cluster" has_started
         sleep $((dns_wait / 2)) # 30 s after its start, a node may load another's snapshot over its own instances
@@ -856,7 +871,6 @@ back() {
         has_started || die "a pod of $nacos has restarted: run this command again"
         set_phase returning
     elif [ "$phase" = returning ]; then # a pod of Nacos may have restarted since
-        await_hand_over
         await 900 "the pods of $nacos to form a cluster" has_started
         fill_nacos
         await_copied 180 local

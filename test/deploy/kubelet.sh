@@ -206,17 +206,18 @@ scene_replace() {
 
     step "  back, with what has changed since, after interruptions, and with a pod down"
     renumber 2 3
-    api PUT '/ns/service?serviceName=orders&protectThreshold=0.5' >/dev/null
+    for service in orders db; do api PUT "/ns/service?serviceName=$service&protectThreshold=0.5" >/dev/null; done
     rm want
     kubectl exec nactor-0 -- target/nactor instance online orders 127.0.0.1:2 >/dev/null
     kubectl exec nactor-0 -- target/nactor instance offline orders 127.0.0.1:3 >/dev/null
     expect "1=5 2=1"
     interrupt back 'copying the data'
     interrupt back '= switching'
-    api PUT '/ns/service?serviceName=orders&protectThreshold=0.25' >/dev/null
+    server=$(kubectl get pod nacos-0 -o 'jsonpath={.status.podIP}') api PUT '/ns/service?serviceName=db&protectThreshold=0' >/dev/null # as if lost
     kubectl delete pod nacos-1 >/dev/null
     interrupt_all back '= switching' lead_to_nacos
     eventually have_left_nactor # the command in the pod goes on alone
+    server=nactor api PUT '/ns/service?serviceName=orders&protectThreshold=0.25' >/dev/null
     saw_no 'failed|wrong'
     kubectl set image pod/nactor-0 nactor=nactor:missing >/dev/null
     eventually kubectl wait --for=condition=Ready=false pod/nactor-0 --timeout=0
@@ -226,6 +227,7 @@ scene_replace() {
     saw_no 'failed|wrong'
     persistent_are '[3]'
     [ "$(api GET '/ns/service?serviceName=orders' | jq .protectThreshold)" = 0.25 ]
+    [ "$(api GET '/ns/service?serviceName=db' | jq .protectThreshold)" = 0.5 ]
     [ "$(original_services)" = "$original" ]
 
     step "  there again"
