@@ -209,27 +209,27 @@ import_data() {
 # check_health true|false. While both servers have connections, a 1.x client's heartbeats go now to one and now to the other.
 check_health() { jq -n --arg value "$1" '{method: "PUT", path: "/v1/ns/operator/switches", query: {entry: "check", $value}}' | fetch >/dev/null; }
 
-# agree WHAT DIGEST [RELOAD] reads arrays of requests, and repeats each until its responses have had one digest.
-# Each needs to agree only once, because some keep changing. The command RELOAD precedes each round; it is
-# too slow for those, so with it an array is also done once its first digest changes.
+# agree WHAT ITEMS [RELOAD] reads arrays of requests, and repeats each until its responses have agreed on every item.
+# An item needs to agree only once, because a busy service or config always differs. The command RELOAD precedes each round.
 agree() {
     local left end=$((SECONDS + 180))
     left=$(cat)
     while [ -n "$left" ]; do
-        [ $SECONDS -lt $end ] || die "$1, such as $(jq -sc '.[:5] | map(.[0].query)' <<<"$left"). Repair that, and run this command again"
+        [ $SECONDS -lt $end ] || die "$1, such as $(jq -sc '.[:5] | map(.[0] | .query + {differing: .differing[:3]})' <<<"$left"). Repair that, and run this command again"
         ${3:-}
-        left=$(jq -c '.[]' <<<"$left" | request | jq -nc --arg reload "${3:-}" --slurpfile left <(echo "$left") "[inputs] as \$got | (\$left[0] | length) as \$n |
-            \$left | to_entries[] | (\$got[.key * \$n:][:\$n] | map(if .status == 0 then empty else $2 end)) as \$digests | .value |
-            if (\$digests | length) < \$n then . elif (\$digests | unique | length) == 1 or \$reload != \"\" and (.[0].was // \$digests[0]) != \$digests[0]
-            then empty else .[0].was = \$digests[0] end")
+        left=$(jq -c '.[]' <<<"$left" | request | jq -nc --slurpfile left <(echo "$left") "def items: $2;"'
+            [inputs] as $got | ($left[0] | length) as $n | $left | to_entries[] | $got[.key * $n:][:$n] as $responses | .value |
+            if any($responses[]; .status == 0) then . else
+                ($responses | map([items] | unique[]) | group_by(.) | map(select(length < $n)[0])) as $now |
+                .[0].differing |= (if . then . - (. - $now) else $now end) | select(.[0].differing != []) end')
         [ -z "$left" ] || sleep 1
     done
 }
 
-# compare_lists IPS FIELDS compares the ephemeral instances.
+# compare_lists IPS [FIELDS] compares the ephemeral instances.
 compare_lists() {
     all_services | jq -c --arg ips "$1" "$JQ"'select(.instances == null) | [{host: ("localhost", ($ips | split("\n")[])), path: "/v1/ns/instance/list", query: key}]' |
-        agree "Nacos and Nactor list different instances" "[.body.hosts?[]? | [$2]] | unique"
+        agree "Nacos and Nactor list different instances" ".body.hosts?[]? | [.ip, .port] + ([], [${2:-}])"
 }
 
 # The names.
@@ -588,7 +588,7 @@ switch() {
         repair_replicas || true # nor in the next minutes
         await 900 "the bridge to sync" has_synced
         await_copied 900 remote
-        compare_lists "$(nacos_ips | sed -n 1p)" '.ip, .port' # Nacos's own nodes and pushes can disagree on the rest
+        compare_lists "$(nacos_ips | sed -n 1p)" # Nacos's own nodes and pushes can disagree on the rest
         state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch | jq -c --argjson state "$state" --arg version "$version" '$state + {healthCheckEnabled, $version}')
         set_phase switching
     else
@@ -866,7 +866,7 @@ back() {
         await_copied 900 local
         copy_settings all
         copy_switches
-        compare_lists "$ips" '.ip, .port, .weight + 0, (.metadata // {} | del(."nactor.bridge"))'
+        compare_lists "$ips" '.weight + 0, (.metadata // {} | del(."nactor.bridge"))'
         compare_configs
         has_started || die "a pod of $nacos has restarted: run this command again"
         set_phase returning
