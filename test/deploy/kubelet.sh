@@ -337,7 +337,24 @@ scene_unsupported() {
     [ -z "$(kubectl get configmap/nacos-replaced secret/nactor statefulset/nactor --ignore-not-found -o name)" ]
 }
 
-for scene in ${SCENES:-upgrade replace standalone embedded unsupported}; do
+# compare RESPONSES runs the script's comparison, in virtual time, on a jq expression of the round $n.
+# shellcheck disable=SC2317
+compare() (
+    eval "$(sed -n '/^die()/p; /^agree()/,/^}/p' "$root/deploy/kubernetes/replace-nacos.sh")"
+    responses=$1 n=0
+    sleep() { SECONDS=$((SECONDS + 60)) n=$((n + 1)); }
+    request() { jq -sc --argjson n "$n" "$responses | {status: (if . then 200 else 0 end), body: .}"; }
+    agree 'they differ' '.body[]' <<<'[{}, {}]'
+)
+# The copy of a busy service lags behind Java's, but not reliably behind the simulated one's.
+# shellcheck disable=SC2016
+scene_compare() {
+    compare '["a", $n], ["a", $n + 1]'
+    rejects '"differing":\["b"\]' compare '["a", $n], ["a", "b", $n + 1]'
+    rejects 'they differ' compare '[], null'
+}
+
+for scene in ${SCENES:-compare upgrade replace standalone embedded unsupported}; do
     step "$scene"
     "scene_$scene"
     helm uninstall nactor --ignore-not-found >helm.out
