@@ -536,9 +536,8 @@ refresh_lists() {
 empty_nacos() {
     local hosts give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
     hosts=$(ready_pods "$nacos" | to_ips)
-    await 60 "Nacos to send its clients away$give_up" send_away config 3>&2
-    # From here until they have moved, Nacos's consumers miss what changes in Nactor.
     await 60 "Nacos to hold registrations$give_up" hold_registrations
+    await 60 "Nacos to send its clients away$give_up" send_away config 3>&2
     sleep 1 # its lists and replicas lag
     sync_first=true await_copied 60 remote "$give_up"
     say "moving the last clients"
