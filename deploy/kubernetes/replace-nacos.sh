@@ -7,7 +7,7 @@
 # The ConfigMap STATEFULSET-replaced has the original Services, and the phase from which a rerun goes on:
 #   installed -> nacos -> switching -> nactor -> removing
 #                                      nactor -> filling -> returning -> nacos -> returned
-# The command switch also leads out of filling and returning. Until a name has returned, a rerun fills Nacos again.
+# The command switch also leads out of filling and returning.
 # shellcheck disable=SC2016 # jq and the pods' shells expand these
 set -euo pipefail
 shopt -s inherit_errexit 2>/dev/null || true
@@ -219,7 +219,7 @@ agree() {
         ${3:-}
         left=$(jq -c '.[]' <<<"$left" | request | jq -nc --slurpfile left <(echo "$left") "def items: $2;"'
             [inputs] as $got | ($left[0] | length) as $n | $left | to_entries[] | $got[.key * $n:][:$n] as $responses | .value |
-            if any($responses[]; .status == 0) then . else
+            if any($responses[]; .status | IN(0, 403, 503)) then . else
                 ($responses | map([items] | unique[]) | group_by(.) | map(select(length < $n)[0])) as $now |
                 .[0].differing |= (if . then . - (. - $now) else $now end) | select(.[0].differing != []) end')
         [ -z "$left" ] || sleep 1
@@ -826,6 +826,28 @@ abandon() {
     say "Nacos serves, with the current configs. Check its persistent instances, overrides and service settings, which are old or missing. Nactor's stay in its volumes"
 }
 
+# start_and_fill FIELDS compares those of the instances, besides their addresses.
+start_and_fill() {
+    say "starting Nacos, which applications do not see yet"
+    delete_unknown_pods
+    kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
+    await 900 "the pods of $nacos to form a cluster" has_started
+    sleep $((dns_wait / 2)) # 30 s after its start, a node may load another's snapshot over its own instances
+    say "copying the data"
+    ips=$(nacos_ips)
+    [ "${SKIP_PORT_9849:-}" = true ] || check_port_9849
+    check_database
+    warm_up
+    copy_health_checks
+    fill_nacos
+    await_copied 900 local
+    copy_settings all
+    copy_switches
+    compare_lists "$ips" "$1"
+    compare_configs
+    has_started || die "a pod of $nacos has restarted: run this command again"
+}
+
 back() {
     [[ ! $phase =~ ^(installed|returned)$ ]] || die "there is no switch of $nacos to undo"
     [ "$phase" = nacos ] || shares_database || die "Nacos cannot read Nactor's embedded storage: install it under other names, and use a bridge (docs/migration.md)"
@@ -843,33 +865,13 @@ back() {
         clear_volumes
         set_phase filling
     fi
-    if [ "$phase" = returning ]; then
-        await_hand_over
-        if leads_to "$name"; then # no application uses Nacos yet, and a restart may have emptied it
-            check_health "$(saved .healthCheckEnabled)"
-            set_phase filling
-        fi
-    fi
+    if [ "$phase" = returning ]; then await_hand_over; fi
     if [ "$phase" = filling ]; then
-        say "starting Nacos, which applications do not see yet"
-        delete_unknown_pods
-        kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
-        await 900 "the pods of $nacos to form a cluster" has_started
-        sleep $((dns_wait / 2)) # 30 s after its start, a node may load another's snapshot over its own instances
-        say "copying the data"
-        ips=$(nacos_ips)
-        [ "${SKIP_PORT_9849:-}" = true ] || check_port_9849
-        check_database
-        warm_up
-        copy_health_checks
-        fill_nacos
-        await_copied 900 local
-        copy_settings all
-        copy_switches
-        compare_lists "$ips" '.weight + 0, (.metadata // {} | del(."nactor.bridge"))'
-        compare_configs
-        has_started || die "a pod of $nacos has restarted: run this command again"
+        start_and_fill '.weight + 0, (.metadata // {} | del(."nactor.bridge"))'
         set_phase returning
+    elif [ "$phase" = returning ] && leads_to "$name"; then # no application uses Nacos yet, and a restart may have emptied it
+        check_health "$(saved .healthCheckEnabled)"
+        start_and_fill '' # only the next hand-over updates the overrides that the last one has copied
     elif [ "$phase" = returning ]; then # a pod of Nacos may have restarted since
         await 900 "the pods of $nacos to form a cluster" has_started
         fill_nacos

@@ -343,7 +343,7 @@ compare() (
     eval "$(sed -n '/^die()/p; /^agree()/,/^}/p' "$root/deploy/kubernetes/replace-nacos.sh")"
     responses=$1 n=0
     sleep() { SECONDS=$((SECONDS + 60)) n=$((n + 1)); }
-    request() { jq -sc --argjson n "$n" "$responses | {status: (if . then 200 else 0 end), body: .}"; }
+    request() { jq -sc --argjson n "$n" "$responses | {status: (if . then 200 else 503 end), body: .}"; }
     agree 'they differ' '.body[]' <<<'[{}, {}]'
 )
 # The copy of a busy service lags behind Java's, but not reliably behind the simulated one's.
@@ -351,7 +351,7 @@ compare() (
 scene_compare() {
     compare '["a", $n], ["a", $n + 1]'
     rejects '"differing":\["b"\]' compare '["a", $n], ["a", "b", $n + 1]'
-    rejects 'they differ' compare '[], null'
+    rejects 'they differ' compare 'if $n == 0 then ["a"] else null end, []'
 }
 
 for scene in ${SCENES:-compare upgrade replace standalone embedded unsupported}; do
