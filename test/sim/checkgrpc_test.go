@@ -78,10 +78,14 @@ func (s *sighting) mayReturnUntil(r *request, dropped time.Time) time.Time {
 		over = earliest(over, c.requests[next].acked)
 	}
 	hidden := slices.ContainsFunc(c.requests[r.generation+1:], func(later *request) bool { return later.conn != r.conn && !later.sent.After(dropped) })
+	// The request that hid it may itself be replaced before it is over. Connections are not ordered within an instant.
+	uncovered := slices.ContainsFunc(c.requests[min(r.generation+2, len(c.requests)):], func(later *request) bool {
+		return later.conn != r.conn && !later.sent.After(over)
+	})
 	switch {
 	case s.faults.leaseRace(origin.name, dropped):
 		return never
-	case dropped.Before(over), hidden && s.faults.undetected(over): // the cut has delayed its end
+	case dropped.Before(over), hidden && uncovered, hidden && s.faults.undetected(over): // the cut has delayed its end
 		return s.faults.due(origin.name, s.node.name, over)
 	}
 	return dropped.Add(-1)
