@@ -183,7 +183,8 @@ func testRebootKeepsPortsClosed(c *cluster) {
 	boot.Env = n.Env
 	must(c.t, boot.Run())
 	n.Launch(c.flags...) // the simulated script starts nothing
-	proctest.Eventually(c.t, proctest.Timeout, "Java responds to a member", func() error { // the rule rejects list queries
+	proctest.Eventually(c.t, proctest.Timeout, "Java responds to a member", func() error {
+		// The rule rejects list queries.
 		_, err := nacosclient.New(n.Addr, nacosclient.Options{}).State(c.t.Context())
 		return err
 	})
