@@ -125,7 +125,8 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 	if o.kind == KindInstance && !y.trackInstance(o, &e) {
 		return false, nil
 	}
-	if exists := o.Local != nil || o.Remote != nil; exists && o.blocked != "" {
+	exists := o.Local != nil || o.Remote != nil
+	if exists && o.blocked != "" {
 		return false, nil
 	}
 	if y.mayArrive(o) {
