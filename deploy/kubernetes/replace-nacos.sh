@@ -140,7 +140,6 @@ shares_database() { kube get statefulset "$name" -o json | jq -e 'any(.spec.temp
 responds() { printf '{"host": "%s", "path": "/v1/ns/instance/list", "query": {"serviceName": "a"}}' "$@" | fetch >/dev/null; }
 ready_pods() { pods "$1" | jq -c '.items[] | select(.metadata.deletionTimestamp == null and any(.status.conditions[]?; .type == "Ready" and .status == "True"))'; }
 is_gone() { [ "$(nacos_pods)" = '[]' ]; }
-delete_nacos_pods() { is_gone || nacos_pods | jq '.[]' | kube delete -f - --ignore-not-found >/dev/null; }
 container() { kube get statefulset "$nacos" -o json | jq -r '.spec.template.spec.containers | (map(select(.name == "nacos")) + .)[0].name'; }
 
 # keeps_data: Nacos's data directory outlasts its pods.
@@ -817,7 +816,7 @@ abandon() {
     kube scale statefulset "$name" --replicas=0 >/dev/null # its clients and its bridge must leave
     restore_headless
     # Only a restart ends what set_switch has set.
-    [ "$phase" != switching ] || delete_nacos_pods
+    [ "$phase" != switching ] || is_gone || nacos_pods | jq '.[]' | kube delete -f - --ignore-not-found >/dev/null
     write_hosts '' 2>/dev/null || true # a pod that starts later has no such lines
     kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
     await 900 "the pods of $nacos" is_ready "$nacos"
