@@ -233,8 +233,14 @@ compare_lists() {
 
 # The names.
 
-# point nacos|nactor sets the selectors of all Services that have a cluster IP.
+# point nacos|nactor STATEFULSET waits for kube-proxy too, which reports no progress.
 point() {
+    set_selectors "$@"
+    sleep 2
+}
+
+# set_selectors changes all Services that have a cluster IP.
+set_selectors() {
     local service spec names pid pids=()
     names=$(jq -r --arg to "$1" --arg name "$name" '(.services[] | select(.spec.clusterIP != "None")), .aliases[] |
         if $to == "nactor" then .spec = {selector: {app: $name}} else . end |
@@ -246,7 +252,6 @@ point() {
     done <<<"$names"
     for pid in "${pids[@]}"; do wait "$pid"; done
     await 120 "the Services to lead to $2" leads_to "$2"
-    sleep 2 # for kube-proxy, which reports no progress
 }
 
 leads_to() {
@@ -444,35 +449,32 @@ from_each_nacos() {
         jq -sc --arg hosts "$hosts" 'to_entries[] | {host: ($hosts | split("\n"))[.key], body: .value}'
 }
 
-# set_switch NAME JSON TEXT [ENTRY] sets it until a restart. Earlier versions forget such a switch when they get the next,
-# unless that comes in a batch, and later ones ignore a batch.
-set_switch() {
-    local put='select(.body[$name] != $value) | {host, method: "PUT", path: "/v1/ns/operator/switches", query: {debug: true}} as $put | $put * {query: '
-    from_each_nacos /v1/ns/operator/switches | jq -c --arg name "$1" --argjson value "$2" "$put"'{entry: "batch", value: (.body | .[$name] = $value)}}' | request >/dev/null
-    from_each_nacos /v1/ns/operator/switches | jq -c --arg name "$1" --argjson value "$2" --arg text "$3" --arg entry "${4:-$1}" "$put"'{$entry, value: $text}}' | fetch >/dev/null
-}
-
 # Open connections go on sending registrations and heartbeats to Nacos. A 503 moves a connection to Nactor, but an SDK
 # may have more of them than attempts. So a registration gets "100 Continue", waits until Nacos ends, and is retried.
-hold_registrations() {
-    local limits
-    limits=$(jq -nc '[("v1", "v2") | {"/nacos/\(.)/ns/instance?": 100, "/nacos/\(.)/ns/instance/beat": 503}] | add')
-    set_switch healthCheckEnabled false false check || return
-    set_switch limitedUrlMap "$limits" "$(jq -r 'to_entries | map("\(.key):\(.value)") | join(",")' <<<"$limits")"
+HOLD='{healthCheckEnabled: false, limitedUrlMap: ([("v1", "v2") | {"/nacos/\(.)/ns/instance?": 100, "/nacos/\(.)/ns/instance/beat": 503}] | add)}'
+# Without pushes, Nacos's lists keep the instances of the clients that leave.
+FREEZE="$HOLD + {pushEnabled: false}"
+
+# switch_requests SWITCHES reads each pod's current ones, and prints the requests that set these until a restart. Before 2.4.2,
+# Nacos forgets such a switch when it gets the next, unless that comes in a batch. Later versions ignore a batch.
+switch_requests() {
+    jq -c --arg version "$(saved .version)" "($1)"' as $set | {host, method: "PUT", path: "/v1/ns/operator/switches", timeout: 5, query: ({debug: true} +
+        if $version | test("^2\\.([0-3]\\.|4\\.[01])") then {entry: "batch", value: (.body + $set)} else $set | to_entries[] |
+            {entry: (.key | sub("healthCheckEnabled"; "check")), value: (.value | objects |= (to_entries | map("\(.key):\(.value)") | join(",")))} end)}'
 }
 
-# clients MODULE prints the requests that send them away. A 2.x client fails requests while it replaces a broken
+# clients prints the requests that send them away. A 2.x client fails requests while it replaces a broken
 # connection, but not if it is sent away.
 clients() {
-    from_each_nacos /v2/core/loader/current | jq -c --arg of "$1" '.host as $host | .body[]?.metaInfo? |
-        select(.labels.module == $of and (.version // "" | startswith("Nactor") | not)) |
+    from_each_nacos /v2/core/loader/current | jq -sc '("naming", "config") as $module_name | .[] | .host as $host | .body[]?.metaInfo? |
+        select(.labels.module == $module_name and (.version // "" | startswith("Nactor") | not)) |
         {$host, path: "/v2/core/loader/reloadClient", query: {connectionId}, parallel: true}'
 }
-send_away() { # MODULE
+send_away() {
     local left attempts=5
-    while left=$(clients "$1") || return; [ -n "$left" ]; do
+    while left=$(clients) || return; [ -n "$left" ]; do
         if [ $((attempts--)) = 0 ]; then
-            echo "   note: $(wc -l <<<"$left") $1 clients stay with Nacos until it ends" >&3
+            echo "   note: $(wc -l <<<"$left") clients stay with Nacos until it ends" >&3
             break
         fi
         request <<<"$left" >/dev/null 2>&1 || true # the responses are interleaved
@@ -480,19 +482,27 @@ send_away() { # MODULE
     done
 }
 
-# Without pushes, Nacos's lists keep the instances of the clients that leave. But consumers then miss
-# deregistrations until they have moved, so a shell in the pod stands by to send them away at once.
-freeze() { # ADVICE
-    local requests
-    requests=$(clients naming | curl_config) || true
-    # shellcheck disable=SC2086
-    printf '%s\n' "$token" "$requests" | kube exec -i "$via" -c nactor -- sh -c 'read -r t; c=$(cat); n=300
-        for host; do until echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --noproxy "*" "http://$host:8848/nacos/v1/ns/operator/switches" |
-            grep -q "\"pushEnabled\":false"; do [ $((n -= 1)) -gt 0 ] && sleep 0.1 || exit; done; done
-        printf "%s\n" "$c" | curl -K -' - $hosts >/dev/null 2>&1 &
-    await 60 "Nacos to stop its pushes$1" set_switch pushEnabled false false
-    wait $! || true # send_away follows
-    sleep 1
+# From the change of the selectors until they have moved, consumers miss changes at Nactor. So prepare_move
+# writes all requests to $tmp beforehand, and start_move sends them from a pod, which also outlasts this script.
+prepare_move() {
+    local switches
+    switches=$(from_each_nacos /v1/ns/operator/switches) &&
+        { switch_requests "$HOLD" <<<"$switches" | jq -c '.step = "hold"' &&
+            switch_requests "$FREEZE" <<<"$switches" | jq -c '.step = "freeze"' &&
+            clients | jq -c '.step = "move"'; } >"$tmp" || return
+    if jq -se 'all(.body.pushEnabled)' <<<"$switches" >/dev/null; then mark_log; fi # else an earlier run has marked it
+}
+start_move() {
+    local step
+    for step in hold freeze move; do jq -c --arg step $step 'select(.step == $step)' "$tmp" | curl_config | sed "s/^/$step /"; done |
+        kube exec -i "$via" -c nactor -- sh -c 'c=$(cat)
+            send() { printf "%s\n" "$c" | sed -n "s/^$1 //p" | curl -K - 2>/dev/null; }
+            must() { out=$(send "$1"); if echo "$out" | grep ^@nactor-status@ | grep -qv "@200 "; then echo "$out" && exit 1; fi; }
+            sleep 1 # for kube-proxy
+            must hold
+            sleep 2 # for the last writes to reach the lists of all nodes
+            must freeze
+            send move >/dev/null || true'
 }
 
 # in_nacos_pods SCRIPT FILTER... runs that in all at once, each with a filter of its output.
@@ -530,27 +540,23 @@ refresh_lists() {
         request <<<"$deletions" | jq -se 'all(.status | IN(0, 403, 503) | not)' >/dev/null
 }
 
-# empty_nacos EPHEMERAL moves the clients that are still connected, and copies their last changes. EPHEMERAL
+# empty_nacos EPHEMERAL moves the names and the clients, and copies their last changes. EPHEMERAL
 # has the services with ephemeral instances.
 empty_nacos() {
     local hosts give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
     hosts=$(ready_pods "$nacos" | to_ips)
-    await 60 "Nacos to hold registrations$give_up" hold_registrations
-    await 60 "Nacos to send its clients away$give_up" send_away config 3>&2
-    sleep 1 # its lists and replicas lag
-    sync_first=true await_copied 60 remote "$give_up"
-    say "moving the last clients"
-    if from_each_nacos /v1/ns/operator/switches | jq -se 'all(.body.pushEnabled)' >/dev/null; then # else an earlier run has marked it
-        mark_log
-        sleep 0.5 # for the pushes of what precedes the mark
+    if ! prepare_move 2>/dev/null; then
+        point nactor "$name" # applications are better off there
+        await 60 "Nacos to respond$give_up" prepare_move
     fi
+    say "moving the clients"
+    set_selectors nactor "$name"
     (exec >/dev/null 2>&1 && copy_deregistrations "$1") &
-    freeze "$give_up"
-    await 60 "Nacos to send its clients away$give_up" send_away naming 3>&2
-    if [[ ! $(saved .version) =~ ^2\.[0-2]\. ]]; then # SDKs write persistent instances over gRPC
-        await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
-        sync_first=true await_copied 60 remote "$give_up"
-    fi
+    await 60 "Nacos to stop its pushes$give_up" start_move
+    await 60 "Nacos to send its clients away$give_up" send_away 3>&2
+    # From 2.3 on, SDKs write persistent instances over gRPC, which is not held.
+    [[ $(saved .version) =~ ^2\.[0-2]\. ]] || await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
+    sync_first=true await_copied 60 remote "$give_up"
 }
 
 # An instance that has not come back in time has stopped, if another one of its service has come back.
@@ -609,8 +615,7 @@ switch() {
         check_health false
         ephemeral=$(services | jq -c '{namespace, group, name, listed: [.listed[] | select(.ephemeral) | {ip, port, clusterName}]} | select(.listed != [])')
     fi
-    point nactor "$name"
-    if [ "$phase" = switching ] && [ "$(replicas "$nacos")" != 0 ]; then empty_nacos "$ephemeral"; fi
+    if [ "$phase" = switching ] && [ "$(replicas "$nacos")" != 0 ]; then empty_nacos "$ephemeral"; else point nactor "$name"; fi
     # A slow stop would push lists without the clients of the nodes that have stopped.
     kube scale statefulset "$nacos" --replicas=0 >/dev/null
     # shellcheck disable=SC2086
@@ -815,7 +820,7 @@ hand_over_has_ended() {
 abandon() {
     kube scale statefulset "$name" --replicas=0 >/dev/null # its clients and its bridge must leave
     restore_headless
-    # Only a restart ends what set_switch has set.
+    # Only a restart ends what start_move has set.
     [ "$phase" != switching ] || is_gone || nacos_pods | jq '.[]' | kube delete -f - --ignore-not-found >/dev/null
     write_hosts '' 2>/dev/null || true # a pod that starts later has no such lines
     kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
