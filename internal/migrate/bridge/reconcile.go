@@ -17,8 +17,6 @@ const (
 	// Nacos serves tag releases and instances from caches.
 	readBackTimeout  = 5 * time.Second
 	readBackInterval = 250 * time.Millisecond
-	// maxWriteDelay is how late a busy remote may still apply a write that has timed out.
-	maxWriteDelay = time.Minute
 	// maxPasses bounds the writes to a subject in one round, in case it keeps changing.
 	maxPasses = 6
 )
@@ -133,6 +131,7 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 		y.baseline.set(o.subject, o.part, e.deleted())
 		return false, nil
 	}
+	e.Fields = y.late.settle(o, e.Fields)
 	p := merge.Merge(e.Base, o.State)
 	// After a crash, a write that the baseline lacks would pass for a person's change. Only the
 	// first copy of everything is saved in bulk.
@@ -177,6 +176,9 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 		y.baseline.set(allNamespaces, o.Namespace, entry{}) // if its namespace was lost too, restore that
 	}
 	if err := o.writeRemote(ctx, p); err != nil {
+		if w.sent != nil && !rejected(err) {
+			y.late.add(o, w.sent)
+		}
 		return false, err
 	}
 	sent[o.part] = w

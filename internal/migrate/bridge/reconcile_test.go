@@ -1,6 +1,7 @@
 package bridge
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"testing"
@@ -12,16 +13,20 @@ import (
 )
 
 // slowRemote notes the last action, and lets each write to the remote time out.
-type slowRemote struct{ last merge.Action }
+type slowRemote struct {
+	last   merge.Action
+	pulled bool  // it has written locally
+	err    error // instead of the timeout
+}
 
 func (w *slowRemote) writeLocal(_ context.Context, p merge.Plan) error {
-	w.last = p.Action
+	w.last, w.pulled = p.Action, true
 	return nil
 }
 
 func (w *slowRemote) writeRemote(_ context.Context, p merge.Plan) error {
 	w.last = p.Action
-	return os.ErrDeadlineExceeded
+	return cmp.Or(w.err, os.ErrDeadlineExceeded)
 }
 
 // The copy of a change times out, and then the object is deleted.

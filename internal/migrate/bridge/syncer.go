@@ -50,6 +50,7 @@ type syncer struct {
 	massMissing  bool
 
 	conflictMu sync.Mutex // serializes writes of the conflicts
+	late       lateWrites
 
 	mu       sync.Mutex
 	loaded   *comparer // nil until the baseline is loaded
@@ -154,6 +155,7 @@ func (y *syncer) round(ctx context.Context, full bool, sweep int) (listTime time
 		return 0, err
 	}
 	y.decision, _ = readTimed(y.cfg.Documents, missingDocument, missingTTL)
+	y.late.expire()
 	hints := y.hints()
 	savedAt := time.Now()
 	for batch := range slices.Chunk(y.due(hints, full, sweep), batchSize) {
