@@ -559,6 +559,16 @@ empty_nacos() {
     sync_first=true await_copied 60 remote "$give_up"
 }
 
+# A slow stop would push lists without the clients of the nodes that have stopped.
+stop_nacos() {
+    local pods
+    pods=$(nacos_pods | jq -r '.[].metadata.name')
+    kube scale statefulset "$nacos" --replicas=0 >/dev/null
+    # shellcheck disable=SC2086
+    [ -z "$pods" ] || kube delete pods $pods --grace-period=1 --ignore-not-found --wait=false >/dev/null
+    await 120 "the pods of $nacos to end" is_gone
+}
+
 # An instance that has not come back in time has stopped, if another one of its service has come back.
 await_applications() {
     local end
@@ -574,7 +584,7 @@ await_applications() {
 }
 
 switch() {
-    local began pods returning ephemeral
+    local began returning ephemeral
     if [[ $phase =~ ^(installed|nacos|returned)$ ]]; then
         say "checking; nothing changes until that is done"
         check
@@ -609,18 +619,13 @@ switch() {
         use_aliases # an upgrade of Nacos's release restores its selectors
     fi
     say "switching"
-    pods=$(nacos_pods | jq -r '.[].metadata.name')
     if [ "$phase" = switching ]; then
         if shares_database; then keep_reloading; fi
         check_health false
         ephemeral=$(services | jq -c '{namespace, group, name, listed: [.listed[] | select(.ephemeral) | {ip, port, clusterName}]} | select(.listed != [])')
     fi
     if [ "$phase" = switching ] && [ "$(replicas "$nacos")" != 0 ]; then empty_nacos "$ephemeral"; else point nactor "$name"; fi
-    # A slow stop would push lists without the clients of the nodes that have stopped.
-    kube scale statefulset "$nacos" --replicas=0 >/dev/null
-    # shellcheck disable=SC2086
-    [ -z "$pods" ] || kube delete pods $pods --grace-period=1 --ignore-not-found --wait=false >/dev/null
-    await 120 "the pods of $nacos to end" is_gone
+    stop_nacos
     if [ "$phase" = switching ]; then await_applications; fi
     stop_bridge
     set_phase nactor
@@ -830,7 +835,6 @@ abandon() {
     say "Nacos serves, with the current configs. Check its persistent instances, overrides and service settings, which are old or missing. Nactor's stay in its volumes"
 }
 
-# start_and_fill FIELDS compares those of the instances, besides their addresses.
 start_and_fill() {
     say "starting Nacos, which applications do not see yet"
     delete_unknown_pods
@@ -847,7 +851,7 @@ start_and_fill() {
     await_copied 900 local
     copy_settings all
     copy_switches
-    compare_lists "$ips" "$1"
+    compare_lists "$ips" '.weight + 0, (.metadata // {} | del(."nactor.bridge"))'
     compare_configs
     has_started || die "a pod of $nacos has restarted: run this command again"
 }
@@ -862,6 +866,14 @@ back() {
     find_ready_pod ". To go back without its persistent instances and overrides, set ABANDON_NACTOR=true"
     check_image
     log_in localhost
+    if [ "$phase" = returning ]; then await_hand_over; fi
+    if [ "$phase" = returning ] && leads_to "$name"; then # no application uses Nacos yet, and its overrides may be outdated
+        say "stopping Nacos, to fill it again"
+        check_health "$(saved .healthCheckEnabled)"
+        stop_bridge
+        stop_nacos
+        set_phase nactor
+    fi
     if [ "$phase" = switching ] || [ "$phase" = nactor ]; then
         if [ "$(replicas "$nacos")" != 0 ] || ! is_gone; then die "Nacos has pods: stop them first, with the command switch"; fi
         if [ "$phase" = switching ]; then await_applications; fi
@@ -869,13 +881,9 @@ back() {
         clear_volumes
         set_phase filling
     fi
-    if [ "$phase" = returning ]; then await_hand_over; fi
     if [ "$phase" = filling ]; then
-        start_and_fill '.weight + 0, (.metadata // {} | del(."nactor.bridge"))'
+        start_and_fill
         set_phase returning
-    elif [ "$phase" = returning ] && leads_to "$name"; then # no application uses Nacos yet, and a restart may have emptied it
-        check_health "$(saved .healthCheckEnabled)"
-        start_and_fill '' # only the next hand-over updates the overrides that the last one has copied
     elif [ "$phase" = returning ]; then # a pod of Nacos may have restarted since
         await 900 "the pods of $nacos to form a cluster" has_started
         fill_nacos

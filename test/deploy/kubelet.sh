@@ -155,6 +155,8 @@ renumber() {
 objects() { kubectl get services,statefulsets,configmaps -o 'jsonpath={range .items[*]}{.metadata.name} {.metadata.uid} {.spec}{end}'; }
 original_services() { kubectl get service nacos-cs nacos-hs -o 'jsonpath={.items[*].spec}'; }
 lead_to_nacos() { kubectl get services -o json | jq -e 'all(.items[] | select(.metadata.name | startswith("nacos")); .spec.selector != {app: "nactor"})' >/dev/null; }
+at_nacos_0() { server=$(kubectl get pod nacos-0 -o 'jsonpath={.status.podIP}') api "$@"; }
+nacos_has() { at_nacos_0 GET '/ns/operator/switches?' | jq -e "$1" >/dev/null; }
 have_left_nactor() {
     kubectl exec nactor-0 -- curl -fsS "localhost:8848/nacos/v2/ns/client/list?accessToken=$TOKEN" | jq -e 'all(.data[]; endswith("#true") | not)'
 }
@@ -198,6 +200,8 @@ scene_replace() {
     rm want
     api PUT '/ns/instance?serviceName=orders&ip=127.0.0.1&port=3&weight=7' >/dev/null
     expect "1=5 3=7"
+    interrupt_all switch 'moving the clients' nacos_has '.limitedUrlMap != {}'
+    eventually nacos_has '.pushEnabled | not' # the shell in the pod goes on alone
     replace switch 2>replace.out
     saw_no 'failed|wrong'
     persistent_are '[2]'
@@ -213,8 +217,9 @@ scene_replace() {
     expect "1=5 2=1"
     interrupt back 'copying the data'
     interrupt back '= switching'
-    server=$(kubectl get pod nacos-0 -o 'jsonpath={.status.podIP}') api PUT '/ns/service?serviceName=db&protectThreshold=0' >/dev/null # as if lost
-    kubectl delete pod nacos-1 >/dev/null
+    at_nacos_0 PUT '/ns/service?serviceName=db&protectThreshold=0' >/dev/null # as if lost
+    at_nacos_0 PUT '/ns/instance?serviceName=orders&ip=127.0.0.1&port=2&weight=9' >/dev/null # as if copied before a reset
+    kubectl exec nactor-0 -- target/nactor instance reset orders 127.0.0.1:2 >/dev/null
     interrupt_all back '= switching' lead_to_nacos
     eventually have_left_nactor # the command in the pod goes on alone
     server=nactor api PUT '/ns/service?serviceName=orders&protectThreshold=0.25' >/dev/null
@@ -261,7 +266,7 @@ scene_replace() {
 # One Nacos, without a headless Service, as nacos-k8s installs it by default.
 scene_standalone() {
     start_database
-    start_nacos database=alone,standalone=true
+    start_nacos database=alone,standalone=true,version=2.4.1 # the last to take switches as a batch
     override
     step "  refusals"
     install --set-json 'extraEnv=[{"name": "NACOS_AUTH_SYSTEM_TYPE", "value": "ldap"}]' 2>replace.out

@@ -45,7 +45,7 @@ spec:
             {{- if .Values.standalone }}
             - {name: MODE, value: standalone}
             - {name: TZ, value: CST-8}
-            - {name: NACTOR_AS_VERSION, value: 2.5.1}
+            - {name: NACTOR_AS_VERSION, value: {{ .Values.version | default "2.5.1" }} }
             {{- else }}
             - {name: MODE, value: cluster}
             - {name: PREFER_HOST_MODE, value: hostname}
