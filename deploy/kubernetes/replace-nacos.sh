@@ -486,7 +486,7 @@ send_away() {
 # writes all requests to $tmp beforehand, and start_move sends them from a pod, which also outlasts this script.
 prepare_move() {
     local switches
-    switches=$(from_each_nacos /v1/ns/operator/switches) &&
+    hosts=$(ready_pods "$nacos" | to_ips) && switches=$(from_each_nacos /v1/ns/operator/switches) &&
         { switch_requests "$HOLD" <<<"$switches" | jq -c '.step = "hold"' &&
             switch_requests "$FREEZE" <<<"$switches" | jq -c '.step = "freeze"' &&
             clients | jq -c '.step = "move"'; } >"$tmp" || return
@@ -504,6 +504,8 @@ start_move() {
             must freeze
             send move >/dev/null || true'
 }
+# Old requests could name a failed pod, or undo the freeze.
+retry_move() { prepare_move && start_move; }
 
 # in_nacos_pods SCRIPT FILTER... runs that in all at once, each with a filter of its output.
 in_nacos_pods() {
@@ -530,8 +532,8 @@ deregistrations() {
         $key + .[0] | to_entries | map("\(.key)=\(.value | @uri)") | join("&")'
 }
 
-# refresh_lists EPHEMERAL updates the frozen lists of all other services. Only a deletion does that, which Nacos
-# refuses unless the list is empty.
+# refresh_lists EPHEMERAL updates the frozen lists of all other services: Raft may be slow, and from 2.3 on, SDKs write
+# persistent instances over gRPC. Only a deletion does that, which Nacos refuses unless the list is empty.
 refresh_lists() {
     local except deletions
     except=$(dump services | jq -sc --slurpfile ephemeral <(echo "$1") "$JQ"'($ephemeral | map(key)) - map(select(.instances) | key) | INDEX(del(.groupName) | tojson)') &&
@@ -544,18 +546,20 @@ refresh_lists() {
 # has the services with ephemeral instances.
 empty_nacos() {
     local hosts give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
-    hosts=$(ready_pods "$nacos" | to_ips)
     if ! prepare_move 2>/dev/null; then
         point nactor "$name" # applications are better off there
         await 60 "Nacos to respond$give_up" prepare_move
+        hosts=$(ready_pods "$nacos" | to_ips)
     fi
     say "moving the clients"
     set_selectors nactor "$name"
     (exec >/dev/null 2>&1 && copy_deregistrations "$1") &
-    await 60 "Nacos to stop its pushes$give_up" start_move
+    if ! start_move >/dev/null 2>&1; then
+        await 60 "Nacos to stop its pushes$give_up" retry_move
+        hosts=$(ready_pods "$nacos" | to_ips)
+    fi
     await 60 "Nacos to send its clients away$give_up" send_away 3>&2
-    # From 2.3 on, SDKs write persistent instances over gRPC, which is not held.
-    [[ $(saved .version) =~ ^2\.[0-2]\. ]] || await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
+    await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
     sync_first=true await_copied 60 remote "$give_up"
 }
 
