@@ -3,6 +3,7 @@ package bridge
 import (
 	"errors"
 	"maps"
+	"net"
 	"net/http"
 	"slices"
 	"sync"
@@ -28,16 +29,22 @@ type objectID struct {
 }
 
 type lateWrite struct {
-	sent     merge.Fields
+	sent     merge.Fields // the whole object, as the write would leave it
 	failedAt time.Time
 }
 
 func (w lateWrite) expired() bool { return time.Since(w.failedAt) >= maxWriteDelay }
 
-// rejected reports whether a failed write will never be applied. Nacos responds with 500 to its own timeouts.
-func rejected(err error) bool {
-	e, ok := errors.AsType[*nacosclient.StatusError](err)
-	return errors.Is(err, errHeld) || ok && (e.Status < http.StatusInternalServerError || e.Status == http.StatusServiceUnavailable)
+// unknownOutcome reports whether a failed write may have reached the remote, and not been rejected.
+func unknownOutcome(err error) bool {
+	if e, ok := errors.AsType[*nacosclient.StatusError](err); ok {
+		return e.Status >= http.StatusInternalServerError && e.Status != http.StatusServiceUnavailable // Nacos's own timeouts
+	}
+	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "dial" {
+		return false
+	}
+	_, noResponse := errors.AsType[*nacosclient.TransportError](err)
+	return noResponse && !errors.Is(err, errHeld)
 }
 
 func (l *lateWrites) add(o *object, sent merge.Fields) {
@@ -48,6 +55,13 @@ func (l *lateWrites) add(o *object, sent merge.Fields) {
 	}
 	id := objectID{o.subject, o.part}
 	l.writes[id] = append(l.writes[id], lateWrite{sent, time.Now()})
+}
+
+// drop forgets the writes to an object.
+func (l *lateWrites) drop(o *object) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	delete(l.writes, objectID{o.subject, o.part})
 }
 
 // settle forgets the writes that the remote shows by now, and returns base with their fields.

@@ -1,7 +1,10 @@
 package bridge
 
 import (
+	"errors"
 	"log/slog"
+	"net"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -12,21 +15,31 @@ import (
 
 // The copies of two changes time out. The first arrives after whatever has followed.
 func TestEarlierOfTwoLateCopies(t *testing.T) {
-	v1, v2, v3 := merge.Fields{"content": "1"}, merge.Fields{"content": "2"}, merge.Fields{"content": "3"}
+	version := func(content string) merge.Fields { return merge.Fields{"content": content, "type": "text"} }
+	v1, v2, v3 := version("1"), version("2"), version("3")
+	synced := [][2]merge.Fields{{v3, v3}}
+	refused := &net.OpError{Op: "dial", Err: syscall.ECONNREFUSED}
 	for name, tt := range map[string]struct {
-		between [][2]merge.Fields // local and remote
-		pause   time.Duration
-		err     error
-		local   merge.Fields
-		pulled  bool
+		err           error
+		between       [][2]merge.Fields // local and remote
+		pause         time.Duration
+		local, remote merge.Fields
+		pulled        bool
 	}{
-		"before the second":        {local: v3},
-		"after the second":         {between: [][2]merge.Fields{{v3, v3}}, local: v3},
-		"after a local deletion":   {},
-		"after both deletions":     {between: [][2]merge.Fields{{nil, nil}}},
-		"too late to be that copy": {between: [][2]merge.Fields{{v3, v3}}, pause: maxWriteDelay, local: v3, pulled: true},
-		"again, so by a person":    {between: [][2]merge.Fields{{v3, v2}, {v3, v3}}, local: v3, pulled: true},
-		"rejected, so by a person": {between: [][2]merge.Fields{{v3, v3}}, err: &nacosclient.StatusError{Status: 403}, local: v3, pulled: true},
+		"before the second":      {local: v3, remote: v2},
+		"after the second":       {between: synced, local: v3, remote: v2},
+		"after a local deletion": {remote: v2},
+		"after both deletions":   {between: [][2]merge.Fields{{nil, nil}}, remote: v2},
+		"after a server error":   {err: &nacosclient.StatusError{Status: 500}, local: v3, remote: v2},
+
+		// These are a person's changes.
+		"too late":                {between: synced, pause: maxWriteDelay, local: v3, remote: v2, pulled: true},
+		"a second time":           {between: [][2]merge.Fields{{v3, v2}, {v3, v3}}, local: v3, remote: v2, pulled: true},
+		"with another type":       {remote: merge.Fields{"content": "2", "type": "yaml"}, between: [][2]merge.Fields{{nil, nil}}, pulled: true},
+		"after a remote deletion": {between: [][2]merge.Fields{{v3, v3}, {v3, nil}}, remote: v2, pulled: true},
+		"it was rejected":         {err: &nacosclient.StatusError{Status: 403}, between: synced, local: v3, remote: v2, pulled: true},
+		"it was not sent":         {err: errChanging, between: synced, local: v3, remote: v2, pulled: true},
+		"it was refused":          {err: errors.Join(&nacosclient.TransportError{}, refused), between: synced, local: v3, remote: v2, pulled: true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			b, err := loadBaseline(memoryDocuments{}, Settings{ID: "id"})
@@ -43,7 +56,8 @@ func TestEarlierOfTwoLateCopies(t *testing.T) {
 				step(sides[0], sides[1])
 			}
 			time.Sleep(tt.pause)
-			if step(tt.local, v2); w.pulled != tt.pulled {
+			w.pulled = false
+			if step(tt.local, tt.remote); w.pulled != tt.pulled {
 				t.Errorf("%s: copied from the remote: %t, want %t", name, w.pulled, tt.pulled)
 			}
 		})

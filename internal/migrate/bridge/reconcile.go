@@ -155,6 +155,7 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 		e.Fields, e.Early = e.Fields.With(o.Remote, p.Pull), false
 		if p.Action == merge.DeleteLocal {
 			e = entry{}
+			y.late.drop(o) // whatever follows a deletion there is new
 		}
 		y.baseline.set(o.subject, o.part, e)
 		return true, save() // anything to push waits for the next pass, which reads the remote afresh
@@ -176,8 +177,8 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 		y.baseline.set(allNamespaces, o.Namespace, entry{}) // if its namespace was lost too, restore that
 	}
 	if err := o.writeRemote(ctx, p); err != nil {
-		if w.sent != nil && !rejected(err) {
-			y.late.add(o, w.sent)
+		if w.sent != nil && unknownOutcome(err) {
+			y.late.add(o, o.Remote.With(o.Local, p.Push))
 		}
 		return false, err
 	}

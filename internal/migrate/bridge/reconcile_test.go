@@ -3,12 +3,12 @@ package bridge
 import (
 	"cmp"
 	"context"
-	"os"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"nactor/internal/migrate/bridge/merge"
+	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )
 
@@ -26,7 +26,7 @@ func (w *slowRemote) writeLocal(_ context.Context, p merge.Plan) error {
 
 func (w *slowRemote) writeRemote(_ context.Context, p merge.Plan) error {
 	w.last = p.Action
-	return cmp.Or(w.err, os.ErrDeadlineExceeded)
+	return cmp.Or[error](w.err, &nacosclient.TransportError{})
 }
 
 // The copy of a change times out, and then the object is deleted.
