@@ -559,7 +559,8 @@ empty_nacos() {
         hosts=$(ready_pods "$nacos" | to_ips)
     fi
     await 60 "Nacos to send its clients away$give_up" send_away 3>&2
-    await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
+    # Before 2.2, Nacos may run the 1.x logic, which deletes a service with its instances.
+    [[ $(saved .version) =~ ^2\.[01]\. ]] || await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
     sync_first=true await_copied 60 remote "$give_up"
 }
 
@@ -874,7 +875,7 @@ back() {
     if [ "$phase" = returning ] && leads_to "$name"; then # no application uses Nacos yet, and its overrides may be outdated
         say "stopping Nacos, to fill it again"
         check_health "$(saved .healthCheckEnabled)"
-        stop_bridge
+        point nactor "$name" # the endpoints may lag behind the selectors
         stop_nacos
         set_phase nactor
     fi
