@@ -207,8 +207,26 @@ func TestBridgeMergesPersistentInstances(t *testing.T) {
 
 	s.remote.RegisterPersistent(bridged, persistent(3))
 	s.remote.DeregisterPersistent(bridged, persistent(2))
+	awaitBoth(1, 3)
+
+	// The remote takes only some writes, as when it forwards the others to this cluster.
+	var rejected atomic.Int32
+	s.remote.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		registers := r.URL.Path == "/nacos/v1/ns/instance" && r.Method == http.MethodPost
+		if registers {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			rejected.Add(1)
+		}
+		return registers
+	})
 	local("POST", 4)
 	local("DELETE", 1)
+	earlier := rejected.Load() + 1 // one round may be under way
+	proctest.Eventually(t, proctest.Timeout, "a whole round", func() bool { return rejected.Load() > earlier+1 })
+	if s.remote.Persistent(bridged, app(1)) == nil {
+		t.Error("the remote has lost an instance before it has got the successor")
+	}
+	s.remote.Intercept(func(http.ResponseWriter, *http.Request) bool { return false })
 	awaitBoth(3, 4)
 
 	// The remote accepts no more writes. What it still has must not come back.

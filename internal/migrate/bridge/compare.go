@@ -54,6 +54,7 @@ type object struct {
 	unreadable error  // if set, State is meaningless
 	blocked    string // why the merge must leave it alone
 	holdNote   string // explains a [merge.Hold] that is due to State.Absence
+	postponed  bool   // the remote could not take an earlier write to its subject
 }
 
 // writer applies a plan to one side of an object. It is nil for objects that are not synced.

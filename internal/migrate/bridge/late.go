@@ -38,7 +38,7 @@ func (w lateWrite) expired() bool { return time.Since(w.failedAt) >= maxWriteDel
 // unknownOutcome reports whether a failed write may have reached the remote, and not been rejected.
 func unknownOutcome(err error) bool {
 	if e, ok := errors.AsType[*nacosclient.StatusError](err); ok {
-		return e.Status >= http.StatusInternalServerError && e.Status != http.StatusServiceUnavailable // Nacos's own timeouts
+		return e.Status >= http.StatusInternalServerError && !unavailable(err) // Nacos's own timeouts
 	}
 	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "dial" {
 		return false

@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"time"
 
 	"nactor/internal/migrate/bridge/merge"
+	"nactor/internal/nacosclient"
 	"nactor/internal/sys/wake"
 )
 
@@ -46,6 +48,7 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 	sent, failed := map[string]sentWrite{}, map[string]error{} // by part
 	missed := map[string]bool{}
 	var deadline time.Time
+	postponed := false
 	for pass := 0; ; {
 		objects, err := y.inspect(ctx, s)
 		if err != nil {
@@ -54,7 +57,8 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 		}
 		reread, waiting := false, false
 		again = false
-		for _, o := range objects {
+		for _, o := range withdrawalsLast(objects) {
+			o.postponed = postponed
 			again = y.assess(o) || y.mayArrive(o) || again
 			if w, ok := sent[o.part]; ok && o.unreadable == nil && !w.pending(o.Remote) {
 				y.confirm(o, w)
@@ -75,7 +79,7 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 				missed[o.part], reread = true, true
 			default:
 				wrote, err := y.apply(ctx, o, sent)
-				reread = reread || wrote
+				reread, postponed = reread || wrote, postponed || unavailable(err)
 				if errors.Is(err, errHeld) { // no failure, which would keep the remote's last changes from being synced
 					again = true
 				} else if err != nil {
@@ -93,6 +97,26 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 			return y.differences(objects), again, firstError(errs)
 		}
 	}
+}
+
+// withdrawalsLast moves the instances that get no calls here to the end. A remote that takes only some writes,
+// as during a takeover, must not lose an instance before it has the successor.
+func withdrawalsLast(objects []*object) []*object {
+	var first, last []*object
+	for _, o := range objects {
+		if o.kind == KindInstance && (o.Local[fieldEnabled] != "true" || o.Local[fieldWeight] == "0") {
+			last = append(last, o)
+		} else {
+			first = append(first, o)
+		}
+	}
+	return append(first, last...)
+}
+
+// unavailable reports whether the remote has turned a write away for now.
+func unavailable(err error) bool {
+	e, ok := errors.AsType[*nacosclient.StatusError](err)
+	return errors.Is(err, errHeld) || ok && e.Status == http.StatusServiceUnavailable
 }
 
 // mayArrive reports whether a deleted object's copy may still reach the remote. It must not pass for a new object.
@@ -162,6 +186,9 @@ func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite
 	}
 	if p.Action != merge.DeleteRemote && len(p.Push) == 0 {
 		return false, nil
+	}
+	if o.postponed {
+		return false, errHeld
 	}
 	w := sentWrite{before: o.Remote}
 	if p.Action != merge.DeleteRemote {
