@@ -54,7 +54,8 @@ type object struct {
 	unreadable error  // if set, State is meaningless
 	blocked    string // why the merge must leave it alone
 	holdNote   string // explains a [merge.Hold] that is due to State.Absence
-	postponed  bool   // the remote could not take an earlier write to its subject
+	withdrawal bool   // see [syncer.withdrawalsLast]
+	postponed  bool   // it must not be written to the remote yet
 }
 
 // writer applies a plan to one side of an object. It is nil for objects that are not synced.

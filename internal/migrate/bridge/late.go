@@ -9,6 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"nactor/internal/migrate/bridge/merge"
 	"nactor/internal/nacosclient"
 )
@@ -43,8 +46,10 @@ func unknownOutcome(err error) bool {
 	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "dial" {
 		return false
 	}
-	_, noResponse := errors.AsType[*nacosclient.TransportError](err)
-	return noResponse && !errors.Is(err, errHeld)
+	if _, noResponse := errors.AsType[*nacosclient.TransportError](err); noResponse {
+		return !errors.Is(err, errHeld)
+	}
+	return status.Code(err) == codes.DeadlineExceeded // some encrypted configs go over gRPC
 }
 
 func (l *lateWrites) add(o *object, sent merge.Fields) {

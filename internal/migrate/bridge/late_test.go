@@ -9,6 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"nactor/internal/migrate/bridge/merge"
 	"nactor/internal/nacosclient"
 )
@@ -31,6 +34,7 @@ func TestEarlierOfTwoLateCopies(t *testing.T) {
 		"after a local deletion": {remote: v2},
 		"after both deletions":   {between: [][2]merge.Fields{{nil, nil}}, remote: v2},
 		"after a server error":   {err: &nacosclient.StatusError{Status: 500}, local: v3, remote: v2},
+		"after a gRPC timeout":   {err: status.Error(codes.DeadlineExceeded, ""), local: v3, remote: v2},
 
 		// These are a person's changes.
 		"too late":                {between: synced, pause: maxWriteDelay, local: v3, remote: v2, pulled: true},

@@ -48,7 +48,7 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 	sent, failed := map[string]sentWrite{}, map[string]error{} // by part
 	missed := map[string]bool{}
 	var deadline time.Time
-	postponed := false
+	successorWaits := false
 	for pass := 0; ; {
 		objects, err := y.inspect(ctx, s)
 		if err != nil {
@@ -57,8 +57,8 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 		}
 		reread, waiting := false, false
 		again = false
-		for _, o := range withdrawalsLast(objects) {
-			o.postponed = postponed
+		for _, o := range y.withdrawalsLast(objects) {
+			o.postponed = o.withdrawal && successorWaits
 			again = y.assess(o) || y.mayArrive(o) || again
 			if w, ok := sent[o.part]; ok && o.unreadable == nil && !w.pending(o.Remote) {
 				y.confirm(o, w)
@@ -79,7 +79,10 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 				missed[o.part], reread = true, true
 			default:
 				wrote, err := y.apply(ctx, o, sent)
-				reread, postponed = reread || wrote, postponed || unavailable(err)
+				reread = reread || wrote
+				if !o.withdrawal && unavailable(err) {
+					successorWaits = true
+				}
 				if errors.Is(err, errHeld) { // no failure, which would keep the remote's last changes from being synced
 					again = true
 				} else if err != nil {
@@ -99,18 +102,25 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 	}
 }
 
-// withdrawalsLast moves the instances that get no calls here to the end. A remote that takes only some writes,
-// as during a takeover, must not lose an instance before it has the successor.
-func withdrawalsLast(objects []*object) []*object {
+// withdrawalsLast marks the instances that will get no calls after the merge, and moves them to the end: a side must
+// not lose an instance before it has the successor. During a takeover, the remote accepts only some writes.
+func (y *syncer) withdrawalsLast(objects []*object) []*object {
 	var first, last []*object
 	for _, o := range objects {
-		if o.kind == KindInstance && (o.Local[fieldEnabled] != "true" || o.Local[fieldWeight] == "0") {
+		if o.withdrawal = o.kind == KindInstance && !getsCalls(y.baseline.get(o.subject, o.part).Base, o.State); o.withdrawal {
 			last = append(last, o)
 		} else {
 			first = append(first, o)
 		}
 	}
 	return append(first, last...)
+}
+
+// getsCalls reports whether an instance is online and has a weight after the merge.
+func getsCalls(base merge.Base, s merge.State) bool {
+	p := merge.Merge(base, s)
+	after := s.Local.With(s.Remote, p.Pull)
+	return p.Action != merge.DeleteLocal && after[fieldEnabled] == "true" && after[fieldWeight] != "0"
 }
 
 // unavailable reports whether the remote has turned a write away for now.

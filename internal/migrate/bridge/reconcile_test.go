@@ -90,3 +90,26 @@ func TestLateCopyDoesNotUndoADeletion(t *testing.T) {
 		})
 	}
 }
+
+func TestGetsCalls(t *testing.T) {
+	online := instanceFields(&naming.Instance{Enabled: true, Weight: 1})
+	offline := instanceFields(&naming.Instance{Weight: 1})
+	weightless := instanceFields(&naming.Instance{Enabled: true})
+	for name, tt := range map[string]struct {
+		base, local, remote merge.Fields
+		want                bool
+	}{
+		"registered here":     {nil, online, nil, true},
+		"registered there":    {nil, nil, online, true},
+		"undrained there":     {offline, offline, online, true},
+		"deregistered here":   {online, nil, online, false},
+		"deregistered there":  {online, online, nil, false},
+		"drained there":       {online, online, offline, false},
+		"without weight here": {online, weightless, online, false},
+	} {
+		s := merge.State{Local: tt.local, Remote: tt.remote, Absence: merge.Deleted}
+		if got := getsCalls(merge.Base{Fields: tt.base}, s); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+	}
+}
