@@ -542,6 +542,12 @@ refresh_lists() {
         request <<<"$deletions" | jq -se 'all(.status | IN(0, 403, 503) | not)' >/dev/null
 }
 
+# Before 2.2, Nacos may still run the 1.x logic, which deletes a service with its instances.
+runs_2x_logic() {
+    [[ ! $(saved .version) =~ ^2\.[01]\. ]] ||
+        from_each_nacos /v1/ns/upgrade/ops/metrics 2>/dev/null | jq -se 'all(.body | test("upgraded += true"))' >/dev/null
+}
+
 # empty_nacos EPHEMERAL moves the names and the clients, and copies their last changes. EPHEMERAL
 # has the services with ephemeral instances.
 empty_nacos() {
@@ -559,8 +565,7 @@ empty_nacos() {
         hosts=$(ready_pods "$nacos" | to_ips)
     fi
     await 60 "Nacos to send its clients away$give_up" send_away 3>&2
-    # Before 2.2, Nacos may run the 1.x logic, which deletes a service with its instances.
-    [[ $(saved .version) =~ ^2\.[01]\. ]] || await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
+    if runs_2x_logic; then await 60 "Nacos to update its lists$give_up" refresh_lists "$1"; fi
     sync_first=true await_copied 60 remote "$give_up"
 }
 

@@ -266,7 +266,7 @@ scene_replace() {
 # One Nacos, without a headless Service, as nacos-k8s installs it by default.
 scene_standalone() {
     start_database
-    start_nacos database=alone,standalone=true,version=2.4.1 # the last to take switches as a batch
+    start_nacos database=alone,standalone=true,version=2.0.3 # it takes switches as a batch, and reports its logic
     override
     step "  refusals"
     install --set-json 'extraEnv=[{"name": "NACOS_AUTH_SYSTEM_TYPE", "value": "ldap"}]' 2>replace.out
