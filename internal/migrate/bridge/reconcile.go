@@ -125,8 +125,10 @@ func getsCalls(base merge.Base, s merge.State) bool {
 
 // unavailable reports whether the remote has turned a write away for now.
 func unavailable(err error) bool {
-	e, ok := errors.AsType[*nacosclient.StatusError](err)
-	return errors.Is(err, errHeld) || ok && e.Status == http.StatusServiceUnavailable
+	if e, ok := errors.AsType[*nacosclient.StatusError](err); ok {
+		return e.Status == http.StatusServiceUnavailable
+	}
+	return errors.Is(err, errHeld)
 }
 
 // mayArrive reports whether a deleted object's copy may still reach the remote. It must not pass for a new object.
