@@ -21,6 +21,13 @@ func (s *SyncAPI) PersistentInstances(ctx context.Context, key naming.Key, clust
 	return service.Instances, nil
 }
 
+// EphemeralInstances returns those that the catalog shows as ephemeral, including disabled ones.
+func (s *SyncAPI) EphemeralInstances(ctx context.Context, key naming.Key, cluster string) ([]*naming.Instance, error) {
+	listed := &Service{Key: key}
+	err := s.instances(ctx, listed, cluster)
+	return listed.ephemeral, err
+}
+
 // instances adds the instances of a cluster to a service.
 func (n nacos3) instances(ctx context.Context, s *Service, cluster string) error {
 	query := keyParams3(s.Key.Namespace, s.Key.Group, "serviceName", s.Key.Name)

@@ -287,6 +287,30 @@ func TestBridgeTakesOver(t *testing.T) {
 	}
 }
 
+// A large remote is listed only now and then.
+func TestTakeoverNoticesADrainWithoutListingAllServices(t *testing.T) {
+	t.Parallel()
+	s, _ := newBridgeTest(t, "2.5.1")
+	s.registerRemote(1)
+	s.registerRemote(2)
+	s.start("--take-over")
+	s.awaitListed(1, 2)
+	s.remote.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		all := r.FormValue("withInstances") == "true"
+		if all {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+		return all
+	})
+	drained := app(2)
+	drained.Enabled = false
+	s.remote.UpdateInstance(bridged, drained)
+	s.awaitListed(1)
+	s.registerLocal(2)
+	s.registerLocal(3)
+	s.awaitListed(1, 3)
+}
+
 // provider is an application on the remote, with an open port.
 type provider struct {
 	*httptest.Server

@@ -96,6 +96,42 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 	return listTime, settling
 }
 
+// lookUp finds out at once whether instances that have left a list are offline. On a large remote the
+// next pass comes late, and in a takeover their applications could register here as online before it.
+func (f *offlineSync) lookUp(ctx context.Context, key naming.Key, unlisted []*naming.Instance) {
+	s := f.session
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
+	defer cancel()
+	select {
+	case s.recordSem <- struct{}{}:
+		defer func() { <-s.recordSem }()
+	case <-ctx.Done():
+		return
+	}
+	clusters, addrs := map[string]bool{}, map[naming.Addr]bool{}
+	for _, in := range unlisted {
+		clusters[in.Cluster], addrs[in.Addr()] = true, true
+	}
+	var all []*naming.Instance
+	for cluster := range clusters {
+		read, err := s.server.API.EphemeralInstances(ctx, key, cluster)
+		if err != nil {
+			s.cfg.Logger.Debug("cannot tell whether an instance has gone offline on the remote server", "service", key.String(), "err", err)
+		}
+		all = append(all, read...)
+	}
+	all = slices.DeleteFunc(all, func(in *naming.Instance) bool { return !addrs[in.Addr()] })
+	offline, _ := new(services.Offline).Mirrorable(s.cfg.Views.View(key), all) // outdated overrides wait for the pass
+	if len(offline) == 0 {
+		return
+	}
+	f.mu.Lock()
+	others := slices.DeleteFunc(slices.Clone(f.offline[key]), func(in *naming.Instance) bool { return addrs[in.Addr()] })
+	f.offline[key] = append(others, offline...)
+	f.mu.Unlock()
+	s.changed(key)
+}
+
 // takeOffline updates an outdated override, so that the next pass can mirror its instance.
 func (f *offlineSync) takeOffline(ctx context.Context, key naming.Key, rules *services.Offline, update naming.Update) {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
@@ -150,10 +186,10 @@ func ephemeralDifference(key naming.Key, m services.Mismatch, note string) Diffe
 // instances on the remote.
 func (f *offlineSync) publish(offline map[naming.Key][]*naming.Instance, differences []Difference) {
 	f.mu.Lock()
-	before := f.offline
+	keys := slices.AppendSeq(slices.Collect(maps.Keys(f.offline)), maps.Keys(offline))
 	f.offline, f.differences = offline, differences
 	f.mu.Unlock()
-	for _, key := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(offline))) {
+	for _, key := range keys {
 		f.session.changed(key)
 	}
 }

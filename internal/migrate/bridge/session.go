@@ -34,7 +34,7 @@ type session struct {
 	mirrorClient *naming.Client
 	parked       nacos.Parked // by the previous session; see [session.unparkEnded]
 	sem          chan struct{}
-	recordSem    chan struct{} // limits concurrent writes of remote records
+	recordSem    chan struct{} // limits concurrent requests for remote instances
 	takeoverSem  chan struct{}
 	wg           sync.WaitGroup
 

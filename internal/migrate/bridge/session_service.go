@@ -21,7 +21,7 @@ func (s *session) syncService(ctx context.Context, key naming.Key, update *servi
 	s.publishCopies(key, view)
 
 	svc := s.watchService(key, ownerEpoch)
-	s.applyUpdate(key, svc, update, ownerEpoch)
+	s.applyUpdate(ctx, key, svc, update, ownerEpoch)
 	s.notifySyncer(key, svc, update, view)
 	s.syncRecords(ctx, key, svc, update, view)
 	switch {
@@ -63,7 +63,7 @@ func (s *session) watchService(key naming.Key, ownerEpoch int) *service {
 }
 
 // applyUpdate reports to a service's rules what has happened since its last sync.
-func (s *session) applyUpdate(key naming.Key, svc *service, update *serviceUpdate, ownerEpoch int) {
+func (s *session) applyUpdate(ctx context.Context, key naming.Key, svc *service, update *serviceUpdate, ownerEpoch int) {
 	s.mu.Lock()
 	conn := s.namespaces[key.Namespace]
 	s.mu.Unlock()
@@ -76,7 +76,10 @@ func (s *session) applyUpdate(key naming.Key, svc *service, update *serviceUpdat
 		}
 	}
 	if update.listed && conn.up {
-		svc.rules.Listed(s.cfg.Clock.Now(), update.list)
+		if unlisted := svc.rules.Listed(s.cfg.Clock.Now(), update.list); len(unlisted) > 0 {
+			offline := s.syncer.offline
+			s.wg.Go(func() { offline.lookUp(ctx, key, unlisted) })
+		}
 	}
 	if update.failed {
 		svc.rules.PlanFailed()

@@ -73,7 +73,8 @@ type result struct {
 }
 
 func newSyncer(s *session) *syncer {
-	return &syncer{session: s, offline: &offlineSync{session: s}, results: map[subject]*result{}, touches: map[subject]int{}}
+	offline := &offlineSync{session: s, offline: map[naming.Key][]*naming.Instance{}}
+	return &syncer{session: s, offline: offline, results: map[subject]*result{}, touches: map[subject]int{}}
 }
 
 // run syncs periodically until ctx is done.

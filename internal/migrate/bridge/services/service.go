@@ -122,8 +122,9 @@ func (s *Service) OwnerChanged() {
 	}
 }
 
-// Listed applies a full list of the remote's instances.
-func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
+// Listed applies a full list of the remote's instances. In a takeover, it returns those that have just
+// left the list, and so may have gone offline.
+func (s *Service) Listed(now naming.Instant, list []*naming.Instance) (unlisted []*naming.Instance) {
 	before := s.remote
 	s.listed = true
 	s.remote = make(map[host]*remoteInstance, len(list))
@@ -136,7 +137,8 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		prev, r := before[h], &remoteInstance{Instance: in, marked: marked, copied: marked}
 		if prev != nil {
 			r.copied = marked || (prev.copied && !prev.marked)
-			r.mirrored, r.moved, r.ended = prev.mirrored, prev.moved, prev.ended
+			registeredAgain := prev.expires != 0
+			r.mirrored, r.moved, r.ended = prev.mirrored, prev.moved, prev.ended && !registeredAgain
 			if prev.Healthy && !in.Healthy && !prev.copied && now < s.graceEnd {
 				r = &remoteInstance{Instance: prev.Instance, retained: true, expires: min(now.Add(HeartbeatGrace), s.graceEnd), unhealthy: in}
 				if prev.unhealthy != nil {
@@ -152,6 +154,9 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		}
 	}
 	for h, r := range before {
+		if s.TakeOver && s.remote[h] == nil && !r.retained && !r.copied {
+			unlisted = append(unlisted, r.Instance)
+		}
 		switch {
 		case s.remote[h] != nil:
 		case r.retained:
@@ -166,6 +171,7 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) {
 		}
 	}
 	s.dropConfirmed(before)
+	return unlisted
 }
 
 // Omit forgets some of the remote's instances until the next list, so that they are not mirrored.

@@ -206,4 +206,13 @@ func TestTakeoverAcceptsTheEndOfAMirroredInstance(t *testing.T) {
 	}
 	w.PlanFailed()
 	w.expect()
+
+	w.Disconnected()
+	w.Connected(w.now)
+	w.Listed(w.now, []*naming.Instance{entry("a")})
+	w.expect()
+
+	w.Listed(w.now, nil)
+	w.Listed(w.now, []*naming.Instance{entry("again")})
+	w.expect("mirrored again")
 }
