@@ -525,9 +525,19 @@ copy_deregistrations() {
         kube exec -i "$via" -c nactor -- sh -c 'read -r t; while read -r query; do
             echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --retry 2 --noproxy "*" -X DELETE "http://localhost:8848/nacos/v1/ns/instance?$query"; done'
 }
-deregistrations() {
-    jq -Rnr --unbuffered --slurpfile all <(echo "$1") "$JQ"'($all | INDEX(key | tojson)) as $all | inputs | select(contains("Client remove for service")) |
-        capture("namespace=.(?<namespace>.*)., group=.(?<group>.*)., name=.(?<name>.*)., ephemeral=true, .*}, [0-9]+_(?<ip>.*)_[0-9]+$") |
+deregistrations() { with_ticks | lasting_deregistrations "$1"; }
+with_ticks() {
+    grep --line-buffered -E 'Client (change|remove) for service' <&0 &
+    while kill -0 $! && sleep 0.3; do echo; done
+    printf '\n\n'
+}
+# An application may update its instance by deregistering and registering, so each deregistration waits for two empty lines.
+lasting_deregistrations() {
+    jq -Rnr --unbuffered --slurpfile all <(echo "$1") "$JQ"'($all | INDEX(key | tojson)) as $all |
+        foreach (inputs | select(. == ""), capture("Client (?<event>change|remove) .*namespace=.(?<namespace>.*)., group=.(?<group>.*)., name=.(?<name>.*)., " +
+            "ephemeral=true, .*}, [0-9]+_(?<ip>.*)_[0-9]+$")) as $line ({};
+            if $line == "" then {due: .waiting, waiting: .new} else ($line | del(.event) | tojson) as $id |
+                del(.due, .waiting[$id], .new[$id]) | if $line.event == "remove" then .new[$id] = $line else . end end; .due[]?) |
         key as $key | .ip as $ip | [$all[$key | tojson].listed[]? | select(.ip == $ip) | address] | unique | select(length == 1) |
         $key + .[0] | to_entries | map("\(.key)=\(.value | @uri)") | join("&")'
 }

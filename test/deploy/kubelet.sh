@@ -342,10 +342,16 @@ scene_unsupported() {
     [ -z "$(kubectl get configmap/nacos-replaced secret/nactor statefulset/nactor --ignore-not-found -o name)" ]
 }
 
+# borrow NAME... defines the script's functions of these names.
+borrow() {
+    local name
+    for name; do eval "$(awk -v start="$name() {" 'index($0, start) == 1 { on = 1 } on { print } on && /^[^ ].*}$|^}/ { exit }' "$root/deploy/kubernetes/replace-nacos.sh")"; done
+}
+
 # compare RESPONSES runs the script's comparison, in virtual time, on a jq expression of the round $n.
 # shellcheck disable=SC2317
 compare() (
-    eval "$(sed -n '/^die()/p; /^agree()/,/^}/p' "$root/deploy/kubernetes/replace-nacos.sh")"
+    borrow die agree
     responses=$1 n=0
     sleep() { SECONDS=$((SECONDS + 60)) n=$((n + 1)); }
     request() { jq -sc --argjson n "$n" "$responses | {status: (if . then 200 else 503 end), body: .}"; }
@@ -359,7 +365,19 @@ scene_compare() {
     rejects 'they differ' compare 'if $n == 0 then ["a"] else null end, []'
 }
 
-for scene in ${SCENES:-compare upgrade replace standalone embedded unsupported}; do
+# Only Java writes this log.
+scene_log() (
+    borrow deregistrations with_ticks lasting_deregistrations
+    eval "$(sed -n "/^JQ=/,/'$/p" "$root/deploy/kubernetes/replace-nacos.sh")"
+    logged() { echo "INFO Client $1 for service Service{namespace='public', group='g', name='$2', ephemeral=true, revision=3}, 1700000000000_127.0.0.1_50000"; }
+    all=$(jq -nc '{namespace: "public", group: "g", name: ("a", "b", "c"), listed: [{ip: "127.0.0.1", port: 80, clusterName: "c"}]}')
+    query='namespaceId=public&serviceName=g%40%40a&groupName=g&ip=127.0.0.1&port=80&clusterName=c'
+    [ "$(logged remove a | deregistrations "$all")" = "$query" ]
+    [ "$({ logged change a; logged remove a; logged remove b; logged change b; logged remove c; echo; logged change c; echo; echo; } |
+        lasting_deregistrations "$all")" = "$query" ]
+)
+
+for scene in ${SCENES:-compare log upgrade replace standalone embedded unsupported}; do
     step "$scene"
     "scene_$scene"
     helm uninstall nactor --ignore-not-found >helm.out
