@@ -98,8 +98,7 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 
 // lookUp finds out at once whether instances that have left a list are offline. On a large remote the
 // next pass comes late, and in a takeover their applications could register here as online before it.
-func (f *offlineSync) lookUp(ctx context.Context, key naming.Key, unlisted []*naming.Instance) {
-	s := f.session
+func (s *session) lookUp(ctx context.Context, key naming.Key, unlisted []*naming.Instance) {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
 	defer cancel()
 	select {
@@ -122,14 +121,10 @@ func (f *offlineSync) lookUp(ctx context.Context, key naming.Key, unlisted []*na
 	}
 	all = slices.DeleteFunc(all, func(in *naming.Instance) bool { return !addrs[in.Addr()] })
 	offline, _ := new(services.Offline).Mirrorable(s.cfg.Views.View(key), all) // outdated overrides wait for the pass
-	if len(offline) == 0 {
-		return
-	}
-	f.mu.Lock()
-	others := slices.DeleteFunc(slices.Clone(f.offline[key]), func(in *naming.Instance) bool { return addrs[in.Addr()] })
-	f.offline[key] = append(others, offline...)
-	f.mu.Unlock()
-	s.changed(key)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	update := s.enqueue(key)
+	update.offline = append(update.offline, offline...)
 }
 
 // takeOffline updates an outdated override, so that the next pass can mirror its instance.
@@ -186,10 +181,10 @@ func ephemeralDifference(key naming.Key, m services.Mismatch, note string) Diffe
 // instances on the remote.
 func (f *offlineSync) publish(offline map[naming.Key][]*naming.Instance, differences []Difference) {
 	f.mu.Lock()
-	keys := slices.AppendSeq(slices.Collect(maps.Keys(f.offline)), maps.Keys(offline))
+	before := f.offline
 	f.offline, f.differences = offline, differences
 	f.mu.Unlock()
-	for _, key := range keys {
+	for _, key := range slices.Concat(slices.Collect(maps.Keys(before)), slices.Collect(maps.Keys(offline))) {
 		f.session.changed(key)
 	}
 }

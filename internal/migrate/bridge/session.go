@@ -69,6 +69,8 @@ type serviceUpdate struct {
 	done   bool // the last sync's commands have finished
 	failed bool // at least one of them failed
 
+	offline []*naming.Instance // found by [session.lookUp]
+
 	recordsDone bool  // the changes to remote records have finished
 	recordErr   error // their error
 }

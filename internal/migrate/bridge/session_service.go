@@ -77,10 +77,10 @@ func (s *session) applyUpdate(ctx context.Context, key naming.Key, svc *service,
 	}
 	if update.listed && conn.up {
 		if unlisted := svc.rules.Listed(s.cfg.Clock.Now(), update.list); len(unlisted) > 0 {
-			offline := s.syncer.offline
-			s.wg.Go(func() { offline.lookUp(ctx, key, unlisted) })
+			s.wg.Go(func() { s.lookUp(ctx, key, unlisted) })
 		}
 	}
+	svc.rules.FoundOffline(update.offline)
 	if update.failed {
 		svc.rules.PlanFailed()
 	}

@@ -73,8 +73,7 @@ type result struct {
 }
 
 func newSyncer(s *session) *syncer {
-	offline := &offlineSync{session: s, offline: map[naming.Key][]*naming.Instance{}}
-	return &syncer{session: s, offline: offline, results: map[subject]*result{}, touches: map[subject]int{}}
+	return &syncer{session: s, offline: &offlineSync{session: s}, results: map[subject]*result{}, touches: map[subject]int{}}
 }
 
 // run syncs periodically until ctx is done.

@@ -24,6 +24,21 @@ type drainedInstance struct {
 	expires naming.Instant // 0 while the remote has it
 }
 
+// FoundOffline records that instances have left the remote's list because they are offline.
+func (s *Service) FoundOffline(instances []*naming.Instance) {
+	for _, in := range instances {
+		h := hostOf(in)
+		if r := s.remote[h]; r != nil && !r.retained {
+			continue // it is online again
+		}
+		delete(s.remote, h)
+		if s.drained == nil {
+			s.drained = map[host]drainedInstance{}
+		}
+		s.drained[h] = drainedInstance{Instance: in}
+	}
+}
+
 // offlineInstances returns the offline instances to mirror, and moves next to when one of them expires.
 func (s *Service) offlineInstances(now naming.Instant, next *naming.Instant) (out []*naming.Instance) {
 	if !s.TakeOver {

@@ -128,6 +128,24 @@ func TestTakeoverDoesNotWaitForAnOfflineInstance(t *testing.T) {
 	w.expect("mirrored a offline")
 }
 
+func TestTakeoverForgetsAFoundDrainThatHasEnded(t *testing.T) {
+	w := newTakeover(t, entry("a"))
+	w.expect("mirrored a")
+	drained := entry("a")
+	drained.Enabled = false
+	if unlisted := w.Listed(w.now, nil); len(unlisted) != 1 {
+		t.Fatalf("%v have left the list, want one instance", unlisted)
+	}
+	w.FoundOffline([]*naming.Instance{drained})
+	w.expect("mirrored a offline")
+
+	w.Listed(w.now, []*naming.Instance{entry("a")})
+	w.FoundOffline([]*naming.Instance{drained}) // a late response
+	w.expect("mirrored a")
+	w.Listed(w.now, nil)
+	w.expect("mirrored a")
+}
+
 func TestTakeoverRemembersADrain(t *testing.T) {
 	drained := entry("a")
 	drained.Enabled = false
