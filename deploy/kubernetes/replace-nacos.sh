@@ -518,6 +518,7 @@ in_nacos_pods() {
 NAMING_LOG=/home/nacos/logs/naming-server.log
 mark_log() { in_nacos_pods "wc -c <$NAMING_LOG >$NAMING_LOG.mark" cat; }
 follow_log() { in_nacos_pods "timeout 300 tail -c +\$(cat $NAMING_LOG.mark) -F $NAMING_LOG" "$@"; } # FILTER...
+matching() { jq -Rr --unbuffered --arg pattern "$1" 'select(test($pattern))'; } # BusyBox's grep always buffers
 
 # copy_deregistrations EPHEMERAL goes on until Nacos's pods end.
 copy_deregistrations() {
@@ -527,7 +528,7 @@ copy_deregistrations() {
 }
 deregistrations() { with_ticks | lasting_deregistrations "$1"; }
 with_ticks() {
-    grep --line-buffered -E 'Client (change|remove) for service' <&0 &
+    matching 'Client (change|remove) for service' <&0 &
     while kill -0 $! && sleep 0.3; do echo; done
     printf '\n\n'
 }
@@ -535,7 +536,7 @@ with_ticks() {
 lasting_deregistrations() {
     jq -Rnr --unbuffered --slurpfile all <(echo "$1") "$JQ"'($all | INDEX(key | tojson)) as $all |
         foreach (inputs | select(. == ""), capture("Client (?<event>change|remove) .*namespace=.(?<namespace>.*)., group=.(?<group>.*)., name=.(?<name>.*)., " +
-            "ephemeral=true, .*}, [0-9]+_(?<ip>.*)_[0-9]+$")) as $line ({};
+            "ephemeral=true, .*}, (?<client>[0-9]+_(?<ip>.*)_[0-9]+)$")) as $line ({};
             if $line == "" then {due: .waiting, waiting: .new} else ($line | del(.event) | tojson) as $id |
                 del(.due, .waiting[$id], .new[$id]) | if $line.event == "remove" then .new[$id] = $line else . end end; .due[]?) |
         key as $key | .ip as $ip | [$all[$key | tojson].listed[]? | select(.ip == $ip) | address] | unique | select(length == 1) |
@@ -552,10 +553,13 @@ refresh_lists() {
         request <<<"$deletions" | jq -se 'all(.status | IN(0, 403, 503) | not)' >/dev/null
 }
 
-# Before 2.2, Nacos may still run the 1.x logic, which deletes a service with its instances.
+# runs_2x_logic prints true or false. Before 2.2, Nacos may still run the 1.x logic, which deletes a service with
+# its instances; 2.0.0 and 2.0.1 do not tell. The request updates all lists, so it must precede the freeze.
 runs_2x_logic() {
-    [[ ! $(saved .version) =~ ^2\.[01]\. ]] ||
-        from_each_nacos /v1/ns/upgrade/ops/metrics 2>/dev/null | jq -se 'all(.body | test("upgraded += true"))' >/dev/null
+    [[ $version =~ ^2\.[01]\. ]] || { echo true && return; }
+    nacos_ips | jq -Rc '{host: ., path: "/v1/ns/upgrade/ops/metrics"}' | request | jq -s '
+        (.[] | select(.status | IN(0, 403, 503)) | "Error: cannot ask Nacos for its upgrade status: run this command again\n" | halt_error(1)),
+        all(.body | tostring | test("upgraded += true"))'
 }
 
 # empty_nacos EPHEMERAL moves the names and the clients, and copies their last changes. EPHEMERAL
@@ -575,7 +579,7 @@ empty_nacos() {
         hosts=$(ready_pods "$nacos" | to_ips)
     fi
     await 60 "Nacos to send its clients away$give_up" send_away 3>&2
-    if runs_2x_logic; then await 60 "Nacos to update its lists$give_up" refresh_lists "$1"; fi
+    if [ "$(saved .runs2xLogic)" = true ]; then await 60 "Nacos to update its lists$give_up" refresh_lists "$1"; fi
     sync_first=true await_copied 60 remote "$give_up"
 }
 
@@ -604,7 +608,7 @@ await_applications() {
 }
 
 switch() {
-    local began returning ephemeral
+    local began returning ephemeral logic
     if [[ $phase =~ ^(installed|nacos|returned)$ ]]; then
         say "checking; nothing changes until that is done"
         check
@@ -624,7 +628,9 @@ switch() {
         await 900 "the bridge to sync" has_synced
         await_copied 900 remote
         compare_lists "$(nacos_ips | sed -n 1p)" # Nacos's own nodes and pushes can disagree on the rest
-        state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch | jq -c --argjson state "$state" --arg version "$version" '$state + {healthCheckEnabled, $version}')
+        logic=$(runs_2x_logic)
+        state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch |
+            jq -c --argjson state "$state" --arg version "$version" --argjson runs2xLogic "$logic" '$state + {healthCheckEnabled, $version, $runs2xLogic}')
         set_phase switching
     else
         log_in localhost
@@ -827,7 +833,7 @@ hand_over_input() {
     unready=$(pods "$name" | jq -r '.items[] | select(all(.status.conditions[]?; .type != "Ready" or .status != "True")) | .metadata.name') || true
     # shellcheck disable=SC2086
     [ -z "$unready" ] || kube delete pods $unready --wait=false >/dev/null || true # they may have connections, and not respond
-    follow_log grep --line-buffered -E 'Client remove|non-exist client'
+    follow_log matching 'Client remove|non-exist client'
 }
 
 # The command in the pod outlasts an interruption of this script.

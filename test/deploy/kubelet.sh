@@ -345,7 +345,7 @@ scene_unsupported() {
 # borrow NAME... defines the script's functions of these names.
 borrow() {
     local name
-    for name; do eval "$(awk -v start="$name() {" 'index($0, start) == 1 { on = 1 } on { print } on && /^[^ ].*}$|^}/ { exit }' "$root/deploy/kubernetes/replace-nacos.sh")"; done
+    for name; do eval "$(awk -v start="$name() {" 'index($0, start) == 1 { on = 1 } on { print } on && /^[^ ].*; }|^}/ { exit }' "$root/deploy/kubernetes/replace-nacos.sh")"; done
 }
 
 # compare RESPONSES runs the script's comparison, in virtual time, on a jq expression of the round $n.
@@ -367,7 +367,7 @@ scene_compare() {
 
 # Only Java writes this log.
 scene_log() (
-    borrow deregistrations with_ticks lasting_deregistrations
+    borrow matching deregistrations with_ticks lasting_deregistrations
     eval "$(sed -n "/^JQ=/,/'$/p" "$root/deploy/kubernetes/replace-nacos.sh")"
     logged() { echo "INFO Client $1 for service Service{namespace='public', group='g', name='$2', ephemeral=true, revision=3}, 1700000000000_127.0.0.1_50000"; }
     all=$(jq -nc '{namespace: "public", group: "g", name: ("a", "b", "c"), listed: [{ip: "127.0.0.1", port: 80, clusterName: "c"}]}')
