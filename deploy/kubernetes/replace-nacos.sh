@@ -65,7 +65,8 @@ request() {
 }
 curl_config() {
     TOKEN=$token jq -r 'def form: to_entries | map("\(.key)=\(.value | if type == "string" then . else tojson end | @uri)") | join("&");
-        "next", "silent", "globoff", "noproxy *", "max-time \(.timeout // 60)", "request \(.method // "GET")", "header \"accessToken: \(env.TOKEN)\"",
+        "next", "silent", "globoff", "noproxy *", "max-time \(.timeout // 60)", "request \(.method // "GET")",
+        (env.TOKEN | select(. != "") | "header \"Authorization: Bearer \(.)\""),
         "url \"http://\(.host // "localhost"):8848/nacos\(.path)?\(.query // {} | form)\"",
         (.parallel // empty | "parallel"), (.form // empty | "data \(form | tojson)"),
         (.body // empty | "header \"Content-Type: application/json\"", "data \(tojson | tojson)"),
@@ -524,7 +525,7 @@ matching() { jq -Rr --unbuffered --arg pattern "$1" 'select(test($pattern))'; } 
 copy_deregistrations() {
     { echo "$token" && follow_log deregistrations "$1"; } |
         kube exec -i "$via" -c nactor -- sh -c 'read -r t; while read -r query; do
-            echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --retry 2 --noproxy "*" -X DELETE "http://localhost:8848/nacos/v1/ns/instance?$query"; done'
+            echo "header \"Authorization: Bearer $t\"" | curl -K - -gs -m 5 --retry 2 --noproxy "*" -X DELETE "http://localhost:8848/nacos/v1/ns/instance?$query"; done'
 }
 deregistrations() { with_ticks | lasting_deregistrations "$1"; }
 with_ticks() {
@@ -796,7 +797,7 @@ keep_reloading() {
     # shellcheck disable=SC2046
     { echo "$token" && while [ -e "$tmp.reload" ] && kill -0 $$; do sleep 1; done; } 2>/dev/null |
         kube exec -i "$nacos-0" -c "$(container)" -- sh -c 'read -r t; while kill -0 $$ && sleep 1; do for ip; do
-            echo "header \"accessToken: $t\"" | curl -K - -gs -m 5 --noproxy "*" -X POST "http://$ip:8848/nacos/v1/cs/ops/localCache"; done; done >/dev/null 2>&1 &
+            echo "header \"Authorization: Bearer $t\"" | curl -K - -gs -m 5 --noproxy "*" -X POST "http://$ip:8848/nacos/v1/cs/ops/localCache"; done; done >/dev/null 2>&1 &
             read -r _; sleep 20; kill $!' - $(nacos_ips) >/dev/null 2>&1 &
 }
 
@@ -816,7 +817,7 @@ move_clients() {
     # shellcheck disable=SC2046,SC2094
     kube exec -i "$via" -c nactor -- sh -c 'read -r t; export NACTOR_TOKEN=$t; flag=$1; shift
         target/nactor bridge hand-over "$flag" "$@"; status=$?
-        echo "header \"accessToken: $t\"" | curl -K - -s -o /dev/null -m 5 --noproxy "*" -X PUT "http://localhost:8848/nacos/v1/ns/operator/switches?entry=check&value=true"
+        echo "header \"Authorization: Bearer $t\"" | curl -K - -s -o /dev/null -m 5 --noproxy "*" -X PUT "http://localhost:8848/nacos/v1/ns/operator/switches?entry=check&value=true"
         target/nactor upgrade repair-replicas "$@" >/dev/null 2>&1; exit $status' - --load-balancer="$balancers" $(nacos_ips | sed 's/$/:8848/') \
         < <(hand_over_input) >"$tmp.ready" || status=$?
     rm "$tmp.ready"
