@@ -76,6 +76,25 @@ func (m *Mirror) Put(d distro.Datums) error {
 	return m.put(all, m.seq)
 }
 
+// keepHealthy marks the instances in d as healthy that are so in the mirror, and returns the services that it has
+// changed. As among Java nodes, a push does not decide health: a node that no longer owns the service may have sent it.
+func (m *Mirror) keepHealthy(d distro.Datums) (changed []naming.Key) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for k, pushed := range d {
+		known := cmp.Or(m.services[k], &service{}).ephemeral
+		for i := range pushed {
+			if pushed[i].Healthy {
+				continue
+			}
+			if at, found := slices.BinarySearchFunc(known, pushed[i].ToNaming(), (*naming.Instance).Compare); found && known[at].Healthy {
+				pushed[i].Healthy, changed = true, append(changed, k)
+			}
+		}
+	}
+	return changed
+}
+
 // mark advances the logical clock and returns it. Call it before sending a request to a Java node
 // and pass the result along with the response, so that the response cannot overwrite newer data.
 func (m *Mirror) mark() uint64 {

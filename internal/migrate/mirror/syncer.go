@@ -88,7 +88,10 @@ func (f *Syncer) HandleDatums(body []byte) error {
 	if err != nil {
 		return err
 	}
-	return f.Mirror.Put(d)
+	doubted := f.Mirror.keepHealthy(d)
+	err = f.Mirror.Put(d)
+	f.Suspect(doubted...)
+	return err
 }
 
 // HandleChecksums handles PUT /v1/ns/distro/checksum?source=node, Distro's anti-entropy: the

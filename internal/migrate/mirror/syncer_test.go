@@ -230,3 +230,30 @@ func TestHandOver(t *testing.T) {
 		})
 	}
 }
+
+// Any Java node may repeat a push, and one that does not own the service may be wrong about its health.
+func TestPushDoesNotDecideHealth(t *testing.T) {
+	distrosim.Run(t, func(t *distrosim.T) {
+		java := t.Cluster(2, distrotest.Options{Timing: distrotest.NoExpiry})
+		do(t, "POST", java[0].Address, "/instance", "serviceName", "s", "ip", "127.0.0.1", "port", "80")
+		eventually(t, "all nodes have the instance", func() bool { return len(java[0].Datums()) == 1 && len(java[1].Datums()) == 1 })
+		f := NewSyncer(syncerConfig(t, java[0].Address))
+		if err := f.Fetch(t.Context(), key("s")); err != nil {
+			t.Fatal(err)
+		}
+		pushed := f.Mirror.Datums()
+		added := pushed[key("s")][0]
+		added.Port, added.Healthy, pushed[key("s")][0].Healthy = 81, false, false
+		pushed[key("s")] = append(pushed[key("s")], added)
+		body, err := pushed.MarshalJSON()
+		if err == nil {
+			err = f.HandleDatums(body)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !hasInstances(f.Mirror, key("s"), "127.0.0.1:80", "127.0.0.1:81!") || len(f.Suspects()) != 1 {
+			t.Errorf("the mirror has %v, and is to fetch %v", f.Mirror.Datums(), f.Suspects())
+		}
+	})
+}
