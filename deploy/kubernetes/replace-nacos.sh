@@ -212,16 +212,17 @@ check_health() { jq -n --arg value "$1" '{method: "PUT", path: "/v1/ns/operator/
 # agree WHAT ITEMS [RELOAD] reads arrays of requests, and repeats each until its responses have agreed on every item.
 # An item needs to agree only once, because a busy service or config always differs. The command RELOAD precedes each round.
 agree() {
-    local left end=$((SECONDS + 180))
+    local left end=''
     left=$(cat)
     while [ -n "$left" ]; do
-        [ $SECONDS -lt $end ] || die "$1, such as $(jq -sc '.[:5] | map(.[0] | .query + {differing: .differing[:3]})' <<<"$left"). Repair that, and run this command again"
+        [ -z "$end" ] || [ $SECONDS -lt "$end" ] || die "$1, such as $(jq -sc '.[:5] | map(.[0] | .query + {differing: .differing[:3]})' <<<"$left"). Repair that, and run this command again"
         ${3:-}
         left=$(jq -c '.[]' <<<"$left" | request | jq -nc --slurpfile left <(echo "$left") "def items: $2;"'
             [inputs] as $got | ($left[0] | length) as $n | $left | to_entries[] | $got[.key * $n:][:$n] as $responses | .value |
             if any($responses[]; .status | IN(0, 403, 503)) then . else
                 ($responses | map([items] | unique[]) | group_by(.) | map(select(length < $n)[0])) as $now |
                 .[0].differing |= (if . then . - (. - $now) else $now end) | select(.[0].differing != []) end')
+        end=${end:-$((SECONDS + 180))} # the first round reads everything, which can take longer
         [ -z "$left" ] || sleep 1
     done
 }

@@ -355,12 +355,14 @@ compare() (
     responses=$1 n=0
     sleep() { SECONDS=$((SECONDS + 60)) n=$((n + 1)); }
     request() { jq -sc --argjson n "$n" "$responses | {status: (if . then 200 else 503 end), body: .}"; }
-    agree 'they differ' '.body[]' <<<'[{}, {}]'
+    reload() { [ "$n" != 0 ] || SECONDS=$((SECONDS + ${first_round:-0})); }
+    agree 'they differ' '.body[]' reload <<<'[{}, {}]'
 )
 # The copy of a busy service lags behind Java's, but not reliably behind the simulated one's.
 # shellcheck disable=SC2016
 scene_compare() {
     compare '["a", $n], ["a", $n + 1]'
+    first_round=600 compare '["a", $n], ["a", $n + 1]'
     rejects '"differing":\["b"\]' compare '["a", $n], ["a", "b", $n + 1]'
     rejects 'they differ' compare 'if $n == 0 then ["a"] else null end, []'
 }
