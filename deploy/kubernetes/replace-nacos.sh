@@ -391,7 +391,7 @@ check() {
         die "Nactor rejects Nacos's token of $user. It needs Nacos's token key, and $user must be an administrator of both. $PUBLIC_KEY"
     if shares_database; then check_database; fi
     import_data "$(kinds)$(shares_database || echo ,configurations)" --dry-run
-    jq -r '.omitted[], .notes[] | "   note: \(.)"' "$tmp" >&2
+    jq -r '.omitted[], .notes[] | select(contains("changed switches") | not) | "   note: \(.)"' "$tmp" >&2
     [ "$phase" != nacos ] || return 0
     bridge_is '.on | not' 2>/dev/null || die "Nactor already runs a bridge: stop it first"
     [ "$phase" != installed ] || [ -z "$(services | jq '.listed[]')" ] || die "applications have registered with $name: until the switch, all must use Nacos"
@@ -429,6 +429,19 @@ forget() {
         (.instances[]? | {path: ("/v1/ns/instance/override", "/v1/ns/instance"), query: ($key + address + {ephemeral: false})}) | .method = "DELETE"' | fetch >/dev/null
 }
 
+# hidden_switches prints those that Nacos 2.1 has stored: its API reports the defaults.
+hidden_switches() {
+    [[ $version = 2.1.* ]] || { echo '{}' && return; }
+    kube exec "$nacos-0" -c "$(container)" -- sh -c 'set -- /home/nacos/data/naming/data/*SWITCH_DOMAIN*; if [ -e "$1" ]; then cat "$1"; else echo {}; fi' |
+        jq -c '.value // {} | del(.doubleWriteEnabled, .masters, .overriddenServerStatus)'
+}
+copy_hidden_switches() {
+    local hidden
+    hidden=$(hidden_switches)
+    [ "$hidden" = '{}' ] || echo '{"path": "/v1/ns/operator/switches"}' | fetch |
+        jq -c --argjson hidden "$hidden" '{method: "PUT", path: "/v1/ns/operator/switches", form: {entry: "batch", value: (. + $hidden)}}' | fetch >/dev/null
+}
+
 # No application uses Nactor yet, so each attempt starts afresh.
 copy_data() {
     stop_bridge
@@ -436,6 +449,7 @@ copy_data() {
     # An import does not reset settings, and a backup does not show the overrides of absent instances.
     all_services | jq -c "$JQ"'{method: "DELETE", path: "/v1/ns/service", query: key}' | request >/dev/null
     import_data "$(kinds)"
+    copy_hidden_switches
     forget # the bridge could not tell which imported instances Nacos has deleted since
     if shares_database; then set_bridge --take-over --services '*'; else set_bridge --take-over; fi
     await_bridge
@@ -454,8 +468,8 @@ from_each_nacos() {
 # Open connections go on sending registrations and heartbeats to Nacos. A 503 moves a connection to Nactor, but an SDK
 # may have more of them than attempts. So a registration gets "100 Continue", waits until Nacos ends, and is retried.
 HOLD='{healthCheckEnabled: false, limitedUrlMap: ([("v1", "v2") | {"/nacos/\(.)/ns/instance?": 100, "/nacos/\(.)/ns/instance/beat": 503}] | add)}'
-# Without pushes, Nacos's lists keep the instances of the clients that leave.
-FREEZE="$HOLD + {pushEnabled: false}"
+# Without pushes, Nacos's lists keep the instances of the clients that leave. The 423 reveals that state where switches are hidden.
+FREEZE="$HOLD"' * {pushEnabled: false, limitedUrlMap: {"/nacos/v1/ns/operator/switches?frozen": 423}}'
 
 # switch_requests SWITCHES reads each pod's current ones, and prints the requests that set these until a restart. Before 2.4.2,
 # Nacos forgets such a switch when it gets the next, unless that comes in a batch. Later versions ignore a batch.
@@ -492,7 +506,11 @@ prepare_move() {
         { switch_requests "$HOLD" <<<"$switches" | jq -c '.step = "hold"' &&
             switch_requests "$FREEZE" <<<"$switches" | jq -c '.step = "freeze"' &&
             clients | jq -c '.step = "move"'; } >"$tmp" || return
-    if jq -se 'all(.body.pushEnabled)' <<<"$switches" >/dev/null; then mark_log; fi # else an earlier run has marked it
+    is_frozen || mark_log # else an earlier run has marked it
+}
+is_frozen() {
+    echo '{"path": "/v1/ns/operator/switches", "query": {"frozen": ""}, "timeout": 5}' | on_each_nacos | request |
+        jq -se 'any(.status == 423 or .body.pushEnabled? == false)' >/dev/null
 }
 start_move() {
     local step
@@ -546,7 +564,7 @@ lasting_deregistrations() {
 }
 
 # refresh_lists EPHEMERAL updates the frozen lists of all other services: Raft may be slow, and from 2.3 on, SDKs write
-# persistent instances over gRPC. Only a deletion does that, which Nacos refuses unless the list is empty.
+# persistent instances over gRPC. Only a deletion does that, which a node refuses unless its list is empty.
 refresh_lists() {
     local except deletions
     except=$(dump services | jq -sc --slurpfile ephemeral <(echo "$1") "$JQ"'($ephemeral | map(key)) - map(select(.instances) | key) | INDEX(del(.groupName) | tojson)') &&
@@ -555,19 +573,21 @@ refresh_lists() {
         request <<<"$deletions" | jq -se 'all(.status | IN(0, 403, 503) | not)' >/dev/null
 }
 
-# runs_2x_logic prints true or false. Before 2.2, Nacos may still run the 1.x logic, which deletes a service with
-# its instances; 2.0.0 and 2.0.1 do not tell. The request updates all lists, so it must precede the freeze.
+# runs_2x_logic prints true or false. Before 2.2, Nacos may run the 1.x logic, also after a restart, and that deletes
+# a service with its instances. 2.0.0 and 2.0.1 do not tell, and once the lists are frozen the request would update them.
 runs_2x_logic() {
-    [[ $version =~ ^2\.[01]\. ]] || { echo true && return; }
-    nacos_ips | jq -Rc '{host: ., path: "/v1/ns/upgrade/ops/metrics"}' | request | jq -s '
-        (.[] | select(.status | IN(0, 403, 503)) | "Error: cannot ask Nacos for its upgrade status: run this command again\n" | halt_error(1)),
-        all(.body | tostring | test("upgraded += true"))'
+    local hosts
+    [[ $(saved .version) =~ ^2\.[01]\. ]] || { echo true && return; }
+    hosts=$(ready_pods "$nacos" | to_ips)
+    if is_frozen; then echo false && return; fi
+    echo '{"path": "/v1/ns/upgrade/ops/metrics", "timeout": 20}' | on_each_nacos | request | jq -s 'any and all(.body | tostring | test("upgraded += true"))'
 }
 
 # empty_nacos EPHEMERAL moves the names and the clients, and copies their last changes. EPHEMERAL
 # has the services with ephemeral instances.
 empty_nacos() {
-    local hosts give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
+    local hosts refresh give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
+    refresh=$(runs_2x_logic)
     if ! prepare_move 2>/dev/null; then
         point nactor "$name" # applications are better off there
         await 60 "Nacos to respond$give_up" prepare_move
@@ -581,7 +601,7 @@ empty_nacos() {
         hosts=$(ready_pods "$nacos" | to_ips)
     fi
     await 60 "Nacos to send its clients away$give_up" send_away 3>&2
-    if [ "$(saved .runs2xLogic)" = true ]; then await 60 "Nacos to update its lists$give_up" refresh_lists "$1"; fi
+    if [ "$refresh" = true ]; then await 60 "Nacos to update its lists$give_up" refresh_lists "$1"; fi
     sync_first=true await_copied 60 remote "$give_up"
 }
 
@@ -610,7 +630,7 @@ await_applications() {
 }
 
 switch() {
-    local began returning ephemeral logic
+    local began returning ephemeral hidden
     if [[ $phase =~ ^(installed|nacos|returned)$ ]]; then
         say "checking; nothing changes until that is done"
         check
@@ -630,9 +650,9 @@ switch() {
         await 900 "the bridge to sync" has_synced
         await_copied 900 remote
         compare_lists "$(nacos_ips | sed -n 1p)" # Nacos's own nodes and pushes can disagree on the rest
-        logic=$(runs_2x_logic)
+        hidden=$(hidden_switches)
         state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch |
-            jq -c --argjson state "$state" --arg version "$version" --argjson runs2xLogic "$logic" '$state + {healthCheckEnabled, $version, $runs2xLogic}')
+            jq -c --argjson state "$state" --arg version "$version" --argjson hidden "$hidden" '$state + (. + $hidden | {healthCheckEnabled, $version})')
         set_phase switching
     else
         log_in localhost

@@ -129,8 +129,8 @@ func (k *kindResolver) frozen(ctx context.Context) bool {
 	if k.readsOnce {
 		return false
 	}
-	switches, err := k.api.clients().Client.switches(ctx)
-	return err == nil && !switches.PushEnabled
+	frozen, _ := k.api.clients().Client.Frozen(ctx)
+	return frozen
 }
 
 // transient reports whether a request has failed for now. Any other failure, such as a missing

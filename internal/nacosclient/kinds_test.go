@@ -147,19 +147,24 @@ func TestRepeatedReadFailsWithTheClientsAPI(t *testing.T) {
 }
 
 func TestFrozenListsAreNotRebuilt(t *testing.T) {
-	nacos := &confusedNacos{version: "2.0.3"}
-	nacos.confused.Store(true)
-	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasSuffix(r.URL.Path, "/operator/switches") {
-			fmt.Fprint(w, `{"pushEnabled": false}`)
-			return
+	for version, pushEnabled := range map[string]bool{"2.0.3": false, "2.1.2": true} {
+		nacos := &confusedNacos{version: version}
+		nacos.confused.Store(true)
+		c := serve(t, func(w http.ResponseWriter, r *http.Request) {
+			switch {
+			case pushEnabled && strings.HasPrefix(r.RequestURI, "/nacos/v1/ns/operator/switches?frozen="):
+				w.WriteHeader(http.StatusLocked)
+			case strings.HasSuffix(r.URL.Path, "/operator/switches"):
+				fmt.Fprintf(w, `{"pushEnabled": %t}`, pushEnabled)
+			default:
+				nacos.serveHTTP(w, r)
+			}
+		})
+		if _, err := c.SyncAPI(version).Service(t.Context(), naming.Key{Namespace: "public", Group: "g", Name: "db"}); err != nil {
+			t.Fatal(err)
 		}
-		nacos.serveHTTP(w, r)
-	})
-	if _, err := c.SyncAPI(nacos.version).Service(t.Context(), naming.Key{Namespace: "public", Group: "g", Name: "db"}); err != nil {
-		t.Fatal(err)
-	}
-	if !nacos.confused.Load() {
-		t.Error("Nacos has rebuilt its lists")
+		if !nacos.confused.Load() {
+			t.Errorf("Nacos %s has rebuilt its lists", version)
+		}
 	}
 }

@@ -24,6 +24,7 @@ type dialect interface {
 	Keys(context.Context) ([]naming.Key, error)
 	Accounts(context.Context) (auth.Tables, error)
 	LastModified(context.Context, naming.Addr) (int64, error)
+	Frozen(context.Context) (bool, error)
 
 	getJSON(ctx context.Context, path string, query url.Values, v any) error
 	namespaces(context.Context) ([]*backup.Object, error)
@@ -68,13 +69,7 @@ func fromNacos(ctx context.Context, api dialect, kind backup.Kind) iter.Seq2[*ba
 			return out, err
 		})
 	case backup.Switches:
-		return yieldAll(func() (out []*backup.Object, err error) {
-			switches, err := api.switches(ctx)
-			for _, s := range backup.SwitchesOf(switches) {
-				out = append(out, &backup.Object{Switch: s})
-			}
-			return out, err
-		})
+		return func(yield func(*backup.Object, error) bool) { yieldSwitches(ctx, api, yield) }
 	case backup.Configs:
 		return func(yield func(*backup.Object, error) bool) { api.yieldConfigs(ctx, yield) }
 	case backup.Services:
@@ -109,11 +104,6 @@ func yieldServices(ctx context.Context, api dialect, yield func(*backup.Object, 
 		const note = "persistent instances that Nacos lists as ephemeral, if any: only an administrator can find them, while its clients API works (%v)"
 		yield(nil, &backup.OmittedError{What: fmt.Sprintf(note, kindsErr), Unlikely: true})
 	}
-}
-
-func (c *Client) switches(ctx context.Context) (*naming.Switches, error) {
-	s := naming.DefaultSwitches()
-	return s, c.getJSON(ctx, "/v1/ns/operator/switches", nil, s)
 }
 
 // yieldAll yields the objects that read returns.

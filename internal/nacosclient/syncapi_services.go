@@ -46,7 +46,7 @@ func (s *SyncAPI) Switches(ctx context.Context) (*naming.Switches, error) { retu
 
 // SetSwitch changes one switch on all nodes.
 func (s *SyncAPI) SetSwitch(ctx context.Context, entry, value string) error {
-	path := "/v1/ns/operator/switches"
+	path := switchesPath
 	if s.v3 {
 		path = "/v3/admin/ns/ops/switches"
 	}

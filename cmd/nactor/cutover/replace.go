@@ -14,8 +14,10 @@ import (
 	"nactor/internal/events"
 	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/copies"
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
 	"nactor/persistence/file"
@@ -166,7 +168,8 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 			p.Origin.At = p.Began
 			return r.peers.stageOnAll(ctx, &batch{Plan: p})
 		}
-		from := source{java: r.java.SyncAPI(r.version), others: map[settings.Peer]*nacosclient.SyncAPI{}, registered: r.readRegistered}
+		from := source{java: r.java.SyncAPI(r.version), others: map[settings.Peer]*nacosclient.SyncAPI{}}
+		from.switches, from.registered = r.readSwitches, r.readRegistered
 		for _, member := range r.peers.members[1:] {
 			client := r.clientOf(member)
 			defer client.Close()
@@ -174,6 +177,13 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 		}
 		return from.copy(ctx, p, r.peers.stageOnAll)
 	})
+}
+
+func (r *replacement) readSwitches(ctx context.Context) (*naming.Switches, error) {
+	if nacosclient.MayHideSwitches(r.version) {
+		return javahome.ReadSwitches(r.Home)
+	}
+	return r.java.SyncAPI(r.version).Switches(ctx)
 }
 
 func (r *replacement) readRegistered(ctx context.Context, services []service) copies.Registered {

@@ -42,8 +42,9 @@ const (
 
 // source is the Java node that is copied, and those that it must not lag behind.
 type source struct {
-	java   *nacosclient.SyncAPI
-	others map[settings.Peer]*nacosclient.SyncAPI
+	java     *nacosclient.SyncAPI
+	others   map[settings.Peer]*nacosclient.SyncAPI
+	switches func(context.Context) (*naming.Switches, error)
 	// registered reads the registrations of the services, as far as Java reveals them.
 	registered func(context.Context, []service) copies.Registered
 }
@@ -52,7 +53,7 @@ type source struct {
 func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *batch) error) error {
 	java := s.java
 	p.Began = time.Now()
-	switches, err := java.Switches(ctx)
+	switches, err := s.switches(ctx)
 	if err != nil {
 		return fmt.Errorf("read the switches: %w", err)
 	}

@@ -111,11 +111,11 @@ func (b *Bridge) withRemote(ctx context.Context, t *takeover, task func(context.
 func (b *Bridge) watchPushes(ctx context.Context, t *takeover, server *nacos.Server) {
 	defer t.beats.remote.Store(nil)
 	for {
-		switches, err := server.API.Switches(ctx)
+		frozen, err := server.API.Frozen(ctx)
 		if err != nil {
 			return
 		}
-		t.frozen.Store(!switches.PushEnabled)
+		t.frozen.Store(frozen)
 		t.beats.remote.Store(server)
 		if wake.Sleep(ctx, pollInterval) != nil {
 			return

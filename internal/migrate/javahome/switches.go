@@ -4,15 +4,33 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/naming"
 	"nactor/internal/sys/files"
 )
 
 const switchesFile = distro.StoreDir + "/" + distro.SwitchesKey
+
+// ReadSwitches returns the switches that the home's Java node has stored. It stores none until one is changed.
+func ReadSwitches(home string) (*naming.Switches, error) {
+	datum := struct{ Value naming.Switches }{*naming.DefaultSwitches()}
+	name := filepath.Join(home, switchesFile)
+	b, err := os.ReadFile(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return &datum.Value, nil
+	} else if err != nil {
+		return nil, err
+	}
+	if err := json.Unmarshal(b, &datum); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return &datum.Value, nil
+}
 
 // WriteSwitches makes the home's Java node start with the given switches. Call [RemoveSwitches] as
 // soon as the node listens, or it would merge the next switch update into them and replicate them
