@@ -501,12 +501,13 @@ send_away() {
 # From the change of the selectors until they have moved, consumers miss changes at Nactor. So prepare_move
 # writes all requests to $tmp beforehand, and start_move sends them from a pod, which also outlasts this script.
 prepare_move() {
-    local switches
-    hosts=$(ready_pods "$nacos" | to_ips) && switches=$(from_each_nacos /v1/ns/operator/switches) &&
-        { switch_requests "$HOLD" <<<"$switches" | jq -c '.step = "hold"' &&
-            switch_requests "$FREEZE" <<<"$switches" | jq -c '.step = "freeze"' &&
-            clients | jq -c '.step = "move"'; } >"$tmp" || return
-    is_frozen || mark_log # else an earlier run has marked it
+    local switches hold=$HOLD
+    hosts=$(ready_pods "$nacos" | to_ips) && switches=$(from_each_nacos /v1/ns/operator/switches) || return
+    if is_frozen; then hold=$FREEZE; fi # by an earlier run, which a batch of hidden switches would undo
+    { switch_requests "$hold" <<<"$switches" | jq -c '.step = "hold"' &&
+        switch_requests "$FREEZE" <<<"$switches" | jq -c '.step = "freeze"' &&
+        clients | jq -c '.step = "move"'; } >"$tmp" || return
+    [ "$hold" = "$FREEZE" ] || mark_log # else that run has marked it
 }
 is_frozen() {
     echo '{"path": "/v1/ns/operator/switches", "query": {"frozen": ""}, "timeout": 5}' | on_each_nacos | request |
@@ -573,21 +574,23 @@ refresh_lists() {
         request <<<"$deletions" | jq -se 'all(.status | IN(0, 403, 503) | not)' >/dev/null
 }
 
-# runs_2x_logic prints true or false. Before 2.2, Nacos may run the 1.x logic, also after a restart, and that deletes
-# a service with its instances. 2.0.0 and 2.0.1 do not tell, and once the lists are frozen the request would update them.
-runs_2x_logic() {
-    local hosts
-    [[ $(saved .version) =~ ^2\.[01]\. ]] || { echo true && return; }
-    hosts=$(ready_pods "$nacos" | to_ips)
-    if is_frozen; then echo false && return; fi
-    echo '{"path": "/v1/ns/upgrade/ops/metrics", "timeout": 20}' | on_each_nacos | request | jq -s 'any and all(.body | tostring | test("upgraded += true"))'
+# Before 2.2, Nacos may run the 1.x logic, also after a restart of a pod, and that deletes a service with its instances.
+# upgraded_containers prints the IDs of its containers if none does. The request updates all lists, so it must
+# precede the freeze. 2.0.0 and 2.0.1 lack it.
+upgraded_containers() {
+    local ids
+    [[ $version =~ ^2\.[01]\. ]] || { echo all && return; }
+    ids=$(container_ids)
+    nacos_ips | jq -Rc '{host: ., path: "/v1/ns/upgrade/ops/metrics"}' | request |
+        jq -rs --arg ids "$ids" 'if any and all(.body | tostring | test("upgraded += true")) then $ids else "none" end'
 }
+container_ids() { nacos_pods | jq -r '[.[].status.containerStatuses[]?.containerID] | join(" ")'; }
+runs_2x_logic() { [ "$(saved .upgraded)" = all ] || [ "$(saved .upgraded)" = "$(container_ids)" ]; }
 
 # empty_nacos EPHEMERAL moves the names and the clients, and copies their last changes. EPHEMERAL
 # has the services with ephemeral instances.
 empty_nacos() {
-    local hosts refresh give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
-    refresh=$(runs_2x_logic)
+    local hosts give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
     if ! prepare_move 2>/dev/null; then
         point nactor "$name" # applications are better off there
         await 60 "Nacos to respond$give_up" prepare_move
@@ -601,7 +604,7 @@ empty_nacos() {
         hosts=$(ready_pods "$nacos" | to_ips)
     fi
     await 60 "Nacos to send its clients away$give_up" send_away 3>&2
-    if [ "$refresh" = true ]; then await 60 "Nacos to update its lists$give_up" refresh_lists "$1"; fi
+    if runs_2x_logic; then await 60 "Nacos to update its lists$give_up" refresh_lists "$1"; fi
     sync_first=true await_copied 60 remote "$give_up"
 }
 
@@ -630,7 +633,7 @@ await_applications() {
 }
 
 switch() {
-    local began returning ephemeral hidden
+    local began returning ephemeral hidden upgraded
     if [[ $phase =~ ^(installed|nacos|returned)$ ]]; then
         say "checking; nothing changes until that is done"
         check
@@ -651,8 +654,10 @@ switch() {
         await_copied 900 remote
         compare_lists "$(nacos_ips | sed -n 1p)" # Nacos's own nodes and pushes can disagree on the rest
         hidden=$(hidden_switches)
+        upgraded=$(upgraded_containers)
         state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch |
-            jq -c --argjson state "$state" --arg version "$version" --argjson hidden "$hidden" '$state + (. + $hidden | {healthCheckEnabled, $version})')
+            jq -c --argjson state "$state" --arg version "$version" --argjson hidden "$hidden" --arg upgraded "$upgraded" \
+                '$state + (. + $hidden | {healthCheckEnabled, $version, $upgraded})')
         set_phase switching
     else
         log_in localhost
