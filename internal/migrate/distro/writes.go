@@ -40,14 +40,19 @@ func (n *Node) Do(ctx context.Context, k naming.Key, cmd naming.Command) (naming
 	return naming.Result{}, err
 }
 
-// SetHealth sets the health of an instance at its owner. It does nothing if a health check decides that.
+// SetHealth sets the health of an instance of either kind at its owner. Where a health check decides that, it can
+// only make an ephemeral instance healthy, by a heartbeat.
 func (n *Node) SetHealth(ctx context.Context, k naming.Key, in *naming.Instance) error {
 	params := nacosclient.InstanceParams(k, in, false)
 	params.Set("healthy", strconv.FormatBool(in.Healthy))
 	err := n.write(ctx, http.MethodPut, "health/instance", params)
-	if status, ok := errors.AsType[*nacosclient.StatusError](err); ok && strings.Contains(status.Reason, "health check is still working") {
+	if status, ok := errors.AsType[*nacosclient.StatusError](err); !ok || !strings.Contains(status.Reason, "health check is still working") {
+		return err
+	}
+	if !in.Healthy {
 		return nil
 	}
+	_, err = n.call(ctx, http.MethodPut, "/v1/ns/instance/beat", params, nil)
 	return err
 }
 

@@ -10,9 +10,9 @@ import (
 	"nactor/internal/naming"
 )
 
-// Java nodes take health from the status reports of a service's owner, and mark a new instance unhealthy
-// if they list it before the owner does. If the service moves before the next report and has no health
-// check, nothing corrects that.
+// Java nodes take health from the status reports of a service's owner, and mark an instance unhealthy
+// if they list it before the owner does, or after it. If the service moves before the next report, only a
+// heartbeat or a health check corrects that, seconds later or never.
 
 // HealthFix is an instance as its owner lists it, whose health is wrong on the next owner.
 type HealthFix struct {
