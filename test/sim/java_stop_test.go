@@ -111,6 +111,8 @@ func TestStopBeforeStatusReport(t *testing.T) {
 			c.mustSend(owner, "PUT cluster?checkPort=80&useInstancePort4Check=true&healthChecker="+url.QueryEscape(`{"type":"NONE"}`)+"&"+service(owner))
 			c.mustSend(owner, "PUT health/instance?healthy=true&ip=127.0.0.1&port=1&"+service(owner))
 		}
+		// A health check, which the next owner would take seconds to pass.
+		c.mustSend(owners[1], "PUT cluster?checkPort=80&useInstancePort4Check=true&healthChecker="+url.QueryEscape(`{"type":"TCP"}`)+"&"+service(owners[1]))
 		c.machines[0].must(byReplace)
 		for _, owner := range owners {
 			if !c.shows(next, "instance/list?"+service(owner), `"healthy":true`) {

@@ -2,12 +2,11 @@ package distro
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
-	"strconv"
-	"strings"
 
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
@@ -40,19 +39,13 @@ func (n *Node) Do(ctx context.Context, k naming.Key, cmd naming.Command) (naming
 	return naming.Result{}, err
 }
 
-// SetHealth sets the health of an instance of either kind at its owner. Where a health check decides that, it can
-// only make an ephemeral instance healthy, by a heartbeat.
-func (n *Node) SetHealth(ctx context.Context, k naming.Key, in *naming.Instance) error {
-	params := nacosclient.InstanceParams(k, in, false)
-	params.Set("healthy", strconv.FormatBool(in.Healthy))
-	err := n.write(ctx, http.MethodPut, "health/instance", params)
-	if status, ok := errors.AsType[*nacosclient.StatusError](err); !ok || !strings.Contains(status.Reason, "health check is still working") {
-		return err
+// CopyHealth sends the node a status report in the name of a service's owner. Its checksum is wrong, so the node
+// then fetches the health of all instances from there. The path is spelled as in [Node.write].
+func (n *Node) CopyHealth(ctx context.Context, k naming.Key, owner string) error {
+	statuses, err := json.Marshal(map[string]any{"namespaceId": k.Namespace, "serviceName2Checksum": map[string]string{k.Grouped(): "changed"}})
+	if err == nil {
+		_, err = n.call(ctx, http.MethodPost, "/v1/ns/%73ervice/status", nil, map[string]string{"clientIP": owner, "statuses": string(statuses)})
 	}
-	if !in.Healthy {
-		return nil
-	}
-	_, err = n.call(ctx, http.MethodPut, "/v1/ns/instance/beat", params, nil)
 	return err
 }
 

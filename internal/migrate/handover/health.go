@@ -2,27 +2,30 @@ package handover
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
+	"nactor/internal/sys/wake"
 )
 
-// Java nodes take health from the status reports of a service's owner, and mark an instance unhealthy
-// if they list it before the owner does, or after it. If the service moves before the next report, only a
-// heartbeat or a health check corrects that, seconds later or never.
+// Java nodes take health from the status reports of a service's owner, and mark an instance unhealthy if
+// they have it and the owner does not, as when it has just registered. If the service moves before the
+// next report, only a heartbeat or health checks correct that, seconds later or never.
 
-// HealthFix is an instance as its owner lists it, whose health is wrong on the next owner.
+// HealthFix is a service whose health differs between its owner and the next one.
 type HealthFix struct {
-	node     string
-	key      naming.Key
-	instance *naming.Instance
+	key         naming.Key
+	owner, next string
 }
 
-// WrongHealth returns what [Cluster.FixHealth] must correct once the next ring has taken effect. The next
-// owners must be paused, so that no status report changes it.
+// WrongHealth returns what [Cluster.FixHealth] must correct before the next ring takes effect. The next
+// owners must be paused, so that no other status report changes it.
 func (c *Cluster) WrongHealth(ctx context.Context, next distro.Ring) (fixes []HealthFix, err error) {
 	if len(next) == 0 {
 		return nil, nil
@@ -41,23 +44,58 @@ func (c *Cluster) WrongHealth(ctx context.Context, next distro.Ring) (fixes []He
 				continue
 			}
 			copies := lists[slices.Index(current, next.Owner(k))][k].Instances
-			for _, in := range list.Instances {
+			if slices.ContainsFunc(list.Instances, func(in *naming.Instance) bool {
 				j, found := slices.BinarySearchFunc(copies, in, (*naming.Instance).Compare)
-				if found && copies[j].Healthy != in.Healthy {
-					fixes = append(fixes, HealthFix{next.Owner(k), k, in})
-				}
+				return found && copies[j].Healthy != in.Healthy
+			}) {
+				fixes = append(fixes, HealthFix{k, owner, next.Owner(k)})
 			}
 		}
 	}
 	return fixes, nil
 }
 
-// FixHealth applies the fixes. One that fails does not stop the others.
-func (c *Cluster) FixHealth(ctx context.Context, fixes []HealthFix) (err error) {
-	for _, fix := range fixes {
-		if failed := c.Client.Node(fix.node).SetHealth(ctx, fix.key, fix.instance); failed != nil && err == nil {
-			err = fmt.Errorf("set the health of %s:%d in service %s: %w", fix.instance.IP, fix.instance.Port, fix.key, failed)
-		}
+const (
+	healthTimeout  = 5 * time.Second
+	healthInterval = 100 * time.Millisecond
+)
+
+// FixHealth has the next owners copy the health from the owners, and waits until they have.
+func (c *Cluster) FixHealth(ctx context.Context, fixes []HealthFix) error {
+	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+	defer cancel()
+	return wake.Retry(ctx, healthInterval, func() (first error) {
+		fixes = slices.DeleteFunc(fixes, func(fix HealthFix) bool {
+			err := c.fixHealth(ctx, fix)
+			if err != nil && first == nil {
+				first = fmt.Errorf("copy the health of service %s from %s to %s: %w", fix.key, fix.owner, fix.next, err)
+			}
+			return err == nil
+		})
+		return first
+	})
+}
+
+// fixHealth returns nil once both nodes agree. A node copies in the background.
+func (c *Cluster) fixHealth(ctx context.Context, fix HealthFix) error {
+	want, err := c.Client.Node(fix.owner).Statuses(ctx, fix.key)
+	if err != nil {
+		return err
 	}
-	return err
+	next := c.Client.Node(fix.next)
+	got, err := next.Statuses(ctx, fix.key)
+	if err != nil {
+		return err
+	}
+	maps.DeleteFunc(got, func(address string, healthy bool) bool {
+		wanted, known := want[address]
+		return !known || wanted == healthy
+	})
+	if len(got) == 0 {
+		return nil
+	}
+	if err := next.CopyHealth(ctx, fix.key, fix.owner); err != nil {
+		return err
+	}
+	return errors.New("it still differs")
 }

@@ -238,7 +238,13 @@ func (n *Node) handleStatus(w http.ResponseWriter, r *http.Request) {
 		if err != nil {
 			continue
 		}
+		all := n.allInstances(k)
 		n.mu.Lock()
+		for _, in := range all {
+			if healthy, known := health[distro.Address(&in)]; known && healthy != in.Healthy && find(n.services[k], &in) == nil {
+				n.health[k.String()+"/"+distro.Address(&in)] = healthy
+			}
+		}
 		for i := range n.services[k] {
 			in := &n.services[k][i]
 			in.Healthy = health[distro.Address(in)] // missing instances are unhealthy
