@@ -62,6 +62,7 @@ const (
 
 // FixHealth has the next owners copy the health from the owners, and waits until they have.
 func (c *Cluster) FixHealth(ctx context.Context, fixes []HealthFix) error {
+	fixes = slices.Clone(fixes)
 	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
 	defer cancel()
 	return wake.Retry(ctx, healthInterval, func() (first error) {
