@@ -568,6 +568,7 @@ lasting_deregistrations() {
 # persistent instances over gRPC. Only a deletion does that, which a node refuses unless its list is empty.
 refresh_lists() {
     local except deletions
+    runs_2x_logic || return 0
     except=$(dump services | jq -sc --slurpfile ephemeral <(echo "$1") "$JQ"'($ephemeral | map(key)) - map(select(.instances) | key) | INDEX(del(.groupName) | tojson)') &&
         deletions=$(from_each_nacos /v1/ns/service/names | jq -c --slurpfile except <(echo "$except") '.host as $host | .body | .services // ."META-INF/services" |
             to_entries[] | {namespaceId: .key, serviceName: .value[]} | select($except[0][tojson] | not) | {$host, method: "DELETE", path: "/v1/ns/service", query: .}') &&
@@ -581,7 +582,7 @@ upgraded_containers() {
     local ids
     [[ $version =~ ^2\.[01]\. ]] || { echo all && return; }
     ids=$(container_ids)
-    nacos_ips | jq -Rc '{host: ., path: "/v1/ns/upgrade/ops/metrics"}' | request |
+    nacos_ips | jq -Rc '{host: ., path: "/v1/ns/upgrade/ops/metrics", timeout: 10}' | request |
         jq -rs --arg ids "$ids" 'if any and all(.body | tostring | test("upgraded += true")) then $ids else "none" end'
 }
 container_ids() { nacos_pods | jq -r '[.[].status.containerStatuses[]?.containerID] | join(" ")'; }
@@ -604,7 +605,7 @@ empty_nacos() {
         hosts=$(ready_pods "$nacos" | to_ips)
     fi
     await 60 "Nacos to send its clients away$give_up" send_away 3>&2
-    if runs_2x_logic; then await 60 "Nacos to update its lists$give_up" refresh_lists "$1"; fi
+    await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
     sync_first=true await_copied 60 remote "$give_up"
 }
 
@@ -663,6 +664,8 @@ switch() {
         log_in localhost
         if [ "$phase" = returning ]; then
             await_hand_over
+            upgraded=$(version=$(saved .version) upgraded_containers)
+            state=$(jq -c --arg upgraded "$upgraded" '. + {$upgraded}' <<<"$state")
             set_phase switching
         fi
         returning=$(nactor bridge status --json | jq '(.data // .) | .on and (.takeOver | not)')

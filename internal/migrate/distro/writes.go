@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"strconv"
+	"strings"
 
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
@@ -37,6 +39,17 @@ func (n *Node) Do(ctx context.Context, k naming.Key, cmd naming.Command) (naming
 		err = fmt.Errorf("a Java node cannot execute %T", cmd)
 	}
 	return naming.Result{}, err
+}
+
+// SetHealth sets the health of an instance at its owner. It does nothing if a health check decides that.
+func (n *Node) SetHealth(ctx context.Context, k naming.Key, in *naming.Instance) error {
+	params := nacosclient.InstanceParams(k, in, false)
+	params.Set("healthy", strconv.FormatBool(in.Healthy))
+	err := n.write(ctx, http.MethodPut, "health/instance", params)
+	if status, ok := errors.AsType[*nacosclient.StatusError](err); ok && strings.Contains(status.Reason, "health check is still working") {
+		return nil
+	}
+	return err
 }
 
 // CopyHealth sends the node a status report in the name of a service's owner. Its checksum is wrong, so the node

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"nactor/internal/migrate/distro"
@@ -18,13 +18,14 @@ import (
 // they have it and the owner does not, as when it has just registered. If the service moves before the
 // next report, only a heartbeat or health checks correct that, seconds later or never.
 
-// HealthFix is a service whose health differs between its owner and the next one.
+// HealthFix is an instance as its owner lists it, whose health is wrong on the next owner.
 type HealthFix struct {
-	key         naming.Key
 	owner, next string
+	key         naming.Key
+	instance    *naming.Instance
 }
 
-// WrongHealth returns what [Cluster.FixHealth] must correct before the next ring takes effect. The next
+// WrongHealth returns what [Cluster.CopyHealth] and [Cluster.FixHealth] must correct. The next
 // owners must be paused, so that no other status report changes it.
 func (c *Cluster) WrongHealth(ctx context.Context, next distro.Ring) (fixes []HealthFix, err error) {
 	if len(next) == 0 {
@@ -44,11 +45,11 @@ func (c *Cluster) WrongHealth(ctx context.Context, next distro.Ring) (fixes []He
 				continue
 			}
 			copies := lists[slices.Index(current, next.Owner(k))][k].Instances
-			if slices.ContainsFunc(list.Instances, func(in *naming.Instance) bool {
+			for _, in := range list.Instances {
 				j, found := slices.BinarySearchFunc(copies, in, (*naming.Instance).Compare)
-				return found && copies[j].Healthy != in.Healthy
-			}) {
-				fixes = append(fixes, HealthFix{k, owner, next.Owner(k)})
+				if found && copies[j].Healthy != in.Healthy {
+					fixes = append(fixes, HealthFix{owner, next.Owner(k), k, in})
+				}
 			}
 		}
 	}
@@ -56,18 +57,19 @@ func (c *Cluster) WrongHealth(ctx context.Context, next distro.Ring) (fixes []He
 }
 
 const (
-	healthTimeout  = 5 * time.Second
-	healthInterval = 100 * time.Millisecond
+	copyHealthTimeout  = 5 * time.Second
+	copyHealthInterval = 100 * time.Millisecond
 )
 
-// FixHealth has the next owners copy the health from the owners, and waits until they have.
-func (c *Cluster) FixHealth(ctx context.Context, fixes []HealthFix) error {
-	fixes = slices.Clone(fixes)
-	ctx, cancel := context.WithTimeout(ctx, healthTimeout)
+// CopyHealth has the next owners copy the health from the owners, which must still run, and waits until they have.
+func (c *Cluster) CopyHealth(ctx context.Context, fixes []HealthFix) error {
+	// FixHealth corrects the host names that Java misreads.
+	fixes = slices.DeleteFunc(slices.Clone(fixes), func(fix HealthFix) bool { return strings.Contains(fix.instance.IP, "_") })
+	ctx, cancel := context.WithTimeout(ctx, copyHealthTimeout)
 	defer cancel()
-	return wake.Retry(ctx, healthInterval, func() (first error) {
+	return wake.Retry(ctx, copyHealthInterval, func() (first error) {
 		fixes = slices.DeleteFunc(fixes, func(fix HealthFix) bool {
-			err := c.fixHealth(ctx, fix)
+			err := c.copyHealth(ctx, fix)
 			if err != nil && first == nil {
 				first = fmt.Errorf("copy the health of service %s from %s to %s: %w", fix.key, fix.owner, fix.next, err)
 			}
@@ -77,26 +79,31 @@ func (c *Cluster) FixHealth(ctx context.Context, fixes []HealthFix) error {
 	})
 }
 
-// fixHealth returns nil once both nodes agree. A node copies in the background.
-func (c *Cluster) fixHealth(ctx context.Context, fix HealthFix) error {
+// copyHealth returns nil once both nodes agree. A node copies in the background.
+func (c *Cluster) copyHealth(ctx context.Context, fix HealthFix) error {
 	want, err := c.Client.Node(fix.owner).Statuses(ctx, fix.key)
 	if err != nil {
 		return err
 	}
 	next := c.Client.Node(fix.next)
 	got, err := next.Statuses(ctx, fix.key)
-	if err != nil {
+	if address := fmt.Sprintf("%s:%d", fix.instance.IP, fix.instance.Port); err != nil || got[address] == want[address] {
 		return err
-	}
-	maps.DeleteFunc(got, func(address string, healthy bool) bool {
-		wanted, known := want[address]
-		return !known || wanted == healthy
-	})
-	if len(got) == 0 {
-		return nil
 	}
 	if err := next.CopyHealth(ctx, fix.key, fix.owner); err != nil {
 		return err
 	}
 	return errors.New("it still differs")
+}
+
+// FixHealth sets the health of instances without a health check, once the next ring has taken effect. A status report
+// cannot tell apart the clusters at one address, and Java misreads a host name with "_" in it. One that fails
+// does not stop the others.
+func (c *Cluster) FixHealth(ctx context.Context, fixes []HealthFix) (err error) {
+	for _, fix := range fixes {
+		if failed := c.Client.Node(fix.next).SetHealth(ctx, fix.key, fix.instance); failed != nil && err == nil {
+			err = fmt.Errorf("set the health of %s:%d in service %s: %w", fix.instance.IP, fix.instance.Port, fix.key, failed)
+		}
+	}
+	return err
 }

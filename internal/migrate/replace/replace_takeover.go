@@ -49,9 +49,7 @@ func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 	if err := r.unlessForced(ctx, err); err != nil {
 		return "", err
 	}
-	if err := cluster.FixHealth(ctx, wrongHealth); err != nil {
-		fmt.Fprintf(r.Out, "(%v; without a health check, correct it with PUT /nacos/v1/ns/health/instance) ", err)
-	}
+	r.warn(cluster.CopyHealth(ctx, wrongHealth))
 	moved, err := cluster.RefreshMoving(ctx, ring, ring.Without(r.Self))
 	if err := r.unlessForced(ctx, err); err != nil {
 		return "", err
@@ -73,6 +71,9 @@ func (r *replacement) handOver(ctx context.Context) (result string, err error) {
 	}
 	r.endPause()
 	r.warn(javahome.EndHold(r.Home))
+	if err := cluster.FixHealth(ctx, wrongHealth); err != nil {
+		fmt.Fprintf(r.Out, "(%v; correct it with PUT /nacos/v1/ns/health/instance) ", err)
+	}
 	return fmt.Sprintf("writes waited up to %.1f s; %d services changed owners", r.longestPause.Seconds(), moved), nil
 }
 
