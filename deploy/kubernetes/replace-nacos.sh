@@ -233,6 +233,13 @@ compare_lists() {
         agree "Nacos and Nactor list different instances" ".body.hosts?[]? | [.ip, .port] + ([], [${2:-}])"
 }
 
+# The bridge does not copy these. One may have changed since the import, or the imported pod may lag behind.
+compare_settings() {
+    all_services | jq -c --arg ips "$(nacos_ips)" "$JQ"'[{host: ("localhost", ($ips | split("\n")[])), path: "/v1/ns/service", query: key}]' |
+        agree "Nactor and a pod of Nacos have different service settings" \
+            '.body | objects | {protectThreshold: (.protectThreshold // 0 | . * 1000 | round / 1000 | select(. > 0))}, (.metadata // {} | to_entries[])'
+}
+
 # The names.
 
 # point nacos|nactor STATEFULSET waits for kube-proxy too, which reports no progress.
@@ -654,6 +661,7 @@ switch() {
         await 900 "the bridge to sync" has_synced
         await_copied 900 remote
         compare_lists "$(nacos_ips | sed -n 1p)" # Nacos's own nodes and pushes can disagree on the rest
+        compare_settings
         hidden=$(hidden_switches)
         upgraded=$(upgraded_containers)
         state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch |
