@@ -342,14 +342,15 @@ scene_unsupported() {
     [ -z "$(kubectl get configmap/nacos-replaced secret/nactor statefulset/nactor --ignore-not-found -o name)" ]
 }
 
-# borrow NAME... defines the script's functions of these names.
+# borrow NAME... defines the script's functions of these names, and its jq definitions.
 borrow() {
     local name
+    eval "$(sed -n "/^JQ=/,/'$/p" "$root/deploy/kubernetes/replace-nacos.sh")"
     for name; do eval "$(awk -v start="$name() {" 'index($0, start) == 1 { on = 1 } on { print } on && /^[^ ].*; }|^}/ { exit }' "$root/deploy/kubernetes/replace-nacos.sh")"; done
 }
 
 # compare RESPONSES runs the script's comparison, in virtual time, on a jq expression of the round $n.
-# shellcheck disable=SC2317
+# shellcheck disable=SC2317,SC2030,SC2031
 compare() (
     borrow die agree
     responses=$1 n=0
@@ -358,6 +359,17 @@ compare() (
     reload() { [ "$n" != 0 ] || SECONDS=$((SECONDS + ${first_round:-0})); }
     agree 'they differ' '.body[]' reload <<<'[{}, {}]'
 )
+# settings BODY compares a service whose settings are BODY on one pod of Nacos.
+# shellcheck disable=SC2317,SC2030,SC2031
+settings() (
+    borrow die agree compare_settings
+    body=$1
+    sleep() { SECONDS=$((SECONDS + 60)); }
+    all_services() { echo '{"namespace": "public", "group": "g", "name": "s"}'; }
+    nacos_ips() { printf 'a\nb\n'; }
+    request() { jq -c --argjson body "$body" '{status: 200, body: (if .host == "b" then $body else {protectThreshold: 0.1} end)}'; }
+    compare_settings
+)
 # The copy of a busy service lags behind Java's, but not reliably behind the simulated one's.
 # shellcheck disable=SC2016
 scene_compare() {
@@ -365,12 +377,14 @@ scene_compare() {
     first_round=600 compare '["a", $n], ["a", $n + 1]'
     rejects '"differing":\["b"\]' compare '["a", $n], ["a", "b", $n + 1]'
     rejects 'they differ' compare 'if $n == 0 then ["a"] else null end, []'
+    settings '{"protectThreshold": 0.10000000149, "metadata": {}}'
+    rejects 'different service settings' settings '{"protectThreshold": 0}'
+    rejects 'different service settings' settings '{"protectThreshold": 0.1, "metadata": {"a": "b"}}'
 }
 
 # Only Java writes this log.
 scene_log() (
     borrow matching deregistrations with_ticks lasting_deregistrations
-    eval "$(sed -n "/^JQ=/,/'$/p" "$root/deploy/kubernetes/replace-nacos.sh")"
     logged() { echo "INFO Client $1 for service Service{namespace='public', group='g', name='$2', ephemeral=true, revision=3}, 1700000000000_127.0.0.1_50000"; }
     all=$(jq -nc '{namespace: "public", group: "g", name: ("a", "b", "c"), listed: [{ip: "127.0.0.1", port: 80, clusterName: "c"}]}')
     query='namespaceId=public&serviceName=g%40%40a&groupName=g&ip=127.0.0.1&port=80&clusterName=c'
