@@ -86,7 +86,13 @@ func (n *Node) Nodes(ctx context.Context) ([]Member, error) {
 	return members, err
 }
 
-const datumsPath = "/v1/ns/distro/datums"
+const (
+	datumsPath = "/v1/ns/distro/datums"
+	datumPath  = "/v1/ns/distro/datum"
+)
+
+// fromNactor gets a request past [Rejection.IgnoringPushes].
+func fromNactor() url.Values { return url.Values{"from": {"nactor"}} }
 
 // Datums returns all ephemeral instances that the node holds.
 func (n *Node) Datums(ctx context.Context) (Datums, error) {
@@ -109,16 +115,15 @@ func (n *Node) DatumsThenStop(ctx context.Context, stop func() error) (Datums, e
 // Datum returns the ephemeral instances of the given services. Services that the node does not know
 // are omitted.
 func (n *Node) Datum(ctx context.Context, keys ...naming.Key) (Datums, error) {
-	const path = "/v1/ns/distro/datum"
 	names := make([]string, len(keys))
 	for i, k := range keys {
 		names[i] = datumKey(k)
 	}
-	b, err := n.call(ctx, http.MethodGet, path, nil, map[string]string{"keys": strings.Join(names, ",")})
+	b, err := n.call(ctx, http.MethodGet, datumPath, fromNactor(), map[string]string{"keys": strings.Join(names, ",")})
 	if err != nil {
 		return nil, err
 	}
-	return n.parse(b, path)
+	return n.parse(b, datumPath)
 }
 
 func (n *Node) parse(b []byte, path string) (Datums, error) {
@@ -171,7 +176,7 @@ func (n *Node) Put(ctx context.Context, d Datums) error {
 		for _, k := range keys {
 			batch[k] = d[k]
 		}
-		_, err := n.call(ctx, http.MethodPut, "/v1/ns/distro/datum", nil, batch)
+		_, err := n.call(ctx, http.MethodPut, datumPath, fromNactor(), batch)
 		return err
 	})
 }

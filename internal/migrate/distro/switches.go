@@ -89,6 +89,12 @@ var (
 	RejectUntilLead = append(Rejection{awaitsLeadMarker}, RejectInstances...)
 )
 
+// pushes matches a Java node's requests for lists, which have no query, but not those of [Client].
+const pushes = datumPath + "?null"
+
+// IgnoringPushes also makes the node acknowledge the lists that Java nodes push to it, without applying them.
+func (r Rejection) IgnoringPushes() Rejection { return append(slices.Clip(r), pushes) }
+
 // ExceptHeartbeats narrows [RejectInstances] or [RejectUntilLead], so that heartbeats pass.
 func (r Rejection) ExceptHeartbeats() Rejection {
 	rest := slices.DeleteFunc(slices.Clone(r), func(path string) bool { return slices.Contains(RejectInstances, path) })
@@ -155,6 +161,9 @@ func (p *pauseSwitches) pause(contextPath string, rejected Rejection) {
 	}
 	for _, path := range rejected {
 		p.Limited[contextPath+path] = http.StatusServiceUnavailable
+		if path == pushes { // the sender would retry after an error
+			p.Limited[contextPath+path] = http.StatusOK
+		}
 	}
 }
 
@@ -164,7 +173,7 @@ func (p *pauseSwitches) resume(contextPath string) {
 	}
 	p.HealthCheck = p.Limited[pausedMarker] == healthCheckWasOn
 	delete(p.Limited, pausedMarker)
-	for _, path := range slices.Concat(RejectQueries, RejectWrites, RejectUntilLead, antiEntropyPaths) {
+	for _, path := range slices.Concat(RejectQueries, RejectWrites, RejectUntilLead.IgnoringPushes(), antiEntropyPaths) {
 		delete(p.Limited, contextPath+path)
 	}
 }

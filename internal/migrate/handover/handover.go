@@ -106,7 +106,8 @@ func (c *Cluster) RefreshMoving(ctx context.Context, current, next distro.Ring) 
 	if err := c.send(ctx, moving); err != nil || count == 0 {
 		return count, err
 	}
-	return count, c.sendLateChanges(ctx, all, current, next) // the lists may have overwritten newer ones
+	_, err = c.sendLateChanges(ctx, all, current, next) // the lists may have overwritten newer ones
+	return count, err
 }
 
 // lists returns the ephemeral instances of all services, each read from its owner in the current

@@ -1,7 +1,9 @@
 package handover_test
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/auth/access"
 	"nactor/internal/finding"
@@ -196,34 +200,36 @@ func serviceOf(c *handover.Cluster, owner, prefix string) naming.Key {
 	}
 }
 
+// beforeJoin returns three nodes, of which the first two do not know the last yet. They exchange only what a test sends.
+func beforeJoin(t *distrosim.T) (nodes []*distrotest.Node, c *handover.Cluster) {
+	isolated := distrotest.Fast
+	isolated.Report, isolated.Push, isolated.Verify, isolated.Expire = time.Hour, time.Hour, time.Hour, time.Hour
+	c = &handover.Cluster{Client: t.Client(), Nodes: t.Addresses(3)}
+	raft := distrotest.NewRaft()
+	for _, a := range c.Nodes {
+		nodes = append(nodes, t.Start(a, c.Nodes, distrotest.Options{Timing: isolated, Raft: raft, WarmUp: true}))
+	}
+	for _, n := range nodes {
+		proctest.Eventually(t, time.Minute, "the node has loaded the others' data", func() error { return c.Client.Node(n.Address).CheckServing(t.Context()) })
+	}
+	for i := range 2 {
+		if err := c.Introduce(t.Context(), nodes[i].Address, c.Nodes[:2]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return nodes, c
+}
+
 // A rejoining node gets the changes that clients make while it is being synced.
 func TestJoin(t *testing.T) {
 	t.Parallel()
 	distrosim.Run(t, func(t *distrosim.T) {
-		isolated := distrotest.Fast // nodes exchange only what this test sends
-		isolated.Report, isolated.Push, isolated.Verify, isolated.Expire = time.Hour, time.Hour, time.Hour, time.Hour
-		c := &handover.Cluster{Client: t.Client(), Nodes: t.Addresses(3)}
-		var nodes []*distrotest.Node
-		raft := distrotest.NewRaft()
-		for _, a := range c.Nodes {
-			nodes = append(nodes, t.Start(a, c.Nodes, distrotest.Options{Timing: isolated, Raft: raft, WarmUp: true}))
-		}
-		for _, n := range nodes {
-			proctest.Eventually(t, time.Minute, "the node has loaded the others' data", func() error { return c.Client.Node(n.Address).CheckServing(t.Context()) })
-		}
-		for i := range 2 {
-			if err := c.Introduce(t.Context(), nodes[i].Address, c.Nodes[:2]); err != nil {
-				t.Fatal(err)
-			}
-		}
+		nodes, c := beforeJoin(t)
 		k, registered := serviceOf(c, nodes[2].Address, "s"), 0
 		registering := make(chan struct{}, 1) // waiting for a mutex would stop virtual time
 		more := func() {
 			registering <- struct{}{}
 			defer func() { <-registering }()
-			if registered == 7 { // later changes would be replicated normally
-				return
-			}
 			register(t, nodes[0].Address, k.Name, fmt.Sprint("&clusterName=c", registered))
 			registered++
 		}
@@ -240,13 +246,77 @@ func TestJoin(t *testing.T) {
 		if _, err := c.Join(t.Context(), nodes[2].Address); err != nil {
 			t.Fatal(err)
 		}
-		for _, n := range nodes {
-			if list := n.Datums()[k]; len(list) != registered {
-				t.Errorf("of %d instances %s has %d: %+v", registered, n.Address, len(list), list)
-			}
+		if list := nodes[2].Datums()[k]; len(list) != registered {
+			t.Errorf("of %d instances the new owner has %d: %+v", registered, len(list), list)
 		}
 		if len(nodes[2].Datums()[others]) != 1 {
 			t.Error("the joined node lacks a service that another node owns")
+		}
+	})
+}
+
+// A joining node keeps its own write and a slow one of the former owner, whose retried push has neither.
+func TestJoinOutlastsLatePushes(t *testing.T) {
+	t.Parallel()
+	distrosim.Run(t, func(t *distrosim.T) {
+		nodes, c := beforeJoin(t)
+		joining := nodes[2].Address
+		k := serviceOf(c, joining, "s")
+		register(t, nodes[0].Address, k.Name, "")
+		former := c.Client.Node(distro.NewRing(c.Nodes[:2]...).Owner(k))
+		old, err := former.Datum(t.Context(), k)
+		if err != nil {
+			t.Fatal(err)
+		}
+		push := func() { // as Java does
+			body, _ := json.Marshal(old)
+			r, _ := http.NewRequest(http.MethodPut, "http://"+joining+"/nacos/v1/ns/distro/datum", bytes.NewReader(body))
+			res, err := t.HTTP().Do(r)
+			if err != nil || res.StatusCode != http.StatusOK {
+				t.Fatal("Java would retry the push:", res, err)
+			}
+			res.Body.Close()
+		}
+		var join errgroup.Group
+		join.Go(func() error { _, err := c.Join(t.Context(), joining); return err })
+		time.Sleep(300 * time.Millisecond) // virtual; the others have learned of it
+		register(t, joining, k.Name, "&clusterName=own")
+		slow := old[k][0]
+		slow.Cluster = "slow"
+		if err := former.Send(t.Context(), distro.Datums{k: {old[k][0], slow}}); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(5 * time.Second)
+		push()
+		if err := join.Wait(); err != nil {
+			t.Fatal(err)
+		}
+		if list := nodes[2].Datums()[k]; len(list) != 3 {
+			t.Errorf("the new owner has %+v, want three instances", list)
+		}
+		if push(); len(nodes[2].Datums()[k]) != 1 {
+			t.Error("the node still ignores pushes")
+		}
+	})
+}
+
+// A client may soon register again in a service that only the joining node still has.
+func TestJoinSpreadsDeletedServicesFirst(t *testing.T) {
+	t.Parallel()
+	distrosim.Run(t, func(t *distrosim.T) {
+		nodes, c := beforeJoin(t)
+		k := serviceOf(c, nodes[2].Address, "deleted")
+		if err := c.Client.Node(nodes[2].Address).Send(t.Context(), distro.Datums{k: nil}); err != nil {
+			t.Fatal(err)
+		}
+		var join errgroup.Group
+		join.Go(func() error { _, err := c.Join(t.Context(), nodes[2].Address); return err })
+		time.Sleep(time.Second) // virtual
+		if s, err := c.Client.Node(nodes[1].Address).Settings(t.Context(), k); s == nil {
+			t.Error("another node lacks the service:", err)
+		}
+		if err := join.Wait(); err != nil {
+			t.Error(err)
 		}
 	})
 }

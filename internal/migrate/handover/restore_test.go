@@ -205,8 +205,14 @@ func manyServices(n int) map[naming.Key]distrotest.Service {
 // does not depend on how many there are.
 func TestJoinTakesNoRequestPerService(t *testing.T) {
 	t.Parallel()
+	if few, many := requestsOfJoin(t, 20), requestsOfJoin(t, 200); many > few+5 { // lists go in batches
+		t.Errorf("%d requests for 20 services, and %d for 200", few, many)
+	}
+}
+
+func requestsOfJoin(t *testing.T, services int) int64 {
+	var requests atomic.Int64
 	distrosim.Run(t, func(t *distrosim.T) {
-		const services = 200
 		java, c := startFromFiles(t, nil)
 		distrotest.Seed([]*distrotest.Node{java}, manyServices(services))
 		joined := joinEmpty(t, c, java.Raft)
@@ -223,11 +229,11 @@ func TestJoinTakesNoRequestPerService(t *testing.T) {
 			}
 			return t.Transport.RoundTrip(r)
 		})}
-		var requests atomic.Int64
 		ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GetConn: func(string) { requests.Add(1) }})
-		if _, err := c.Join(ctx, joined.Address); err != nil || requests.Load() > 25 {
-			t.Errorf("%d requests for %d services: %v", requests.Load(), services, err)
+		if _, err := c.Join(ctx, joined.Address); err != nil {
+			t.Error(err)
 		}
 		checkCounts(t, joined, all)
 	})
+	return requests.Load()
 }

@@ -60,7 +60,8 @@ func (c *Cluster) CheckWritable(ctx context.Context) error {
 // would disagree about owners for several seconds.
 //
 // Nothing keeps the others from forwarding to the node once it listens, so no request before it
-// accepts them may be for a single service.
+// accepts them may be for a single service. They also retry the pushes that it has missed during its startup.
+// Those would overwrite the writes that it accepts, so it ignores them.
 //
 // All nodes stay paused until [Cluster.Resume], because heartbeats are delayed while the new node
 // warms up. The new node also keeps rejecting queries and writes of settings, because it lists no
@@ -70,7 +71,7 @@ func (c *Cluster) Join(ctx context.Context, address string) (accepting time.Time
 	var services nacosclient.Lists
 	var known distro.Datums
 	var prepare errgroup.Group
-	prepare.Go(func() error { return c.Client.Node(address).Pause(ctx, distro.RejectInstances) })
+	prepare.Go(func() error { return c.Client.Node(address).Pause(ctx, distro.RejectInstances.IgnoringPushes()) })
 	prepare.Go(func() error { return c.PauseOthers(ctx, address) })
 	prepare.Go(func() (err error) { services, err = c.Client.Node(c.without(address)[0]).Lists(ctx); return err })
 	prepare.Go(func() (err error) { known, err = c.lists(ctx, current); return err })
@@ -85,32 +86,64 @@ func (c *Cluster) Join(ctx context.Context, address string) (accepting time.Time
 			own[k] = nil
 		}
 	}
-	relayed := slices.Collect(maps.Keys(moving[address]))
 	maps.Copy(own, moving[address])
 	moving[address] = own
 	if err := c.send(ctx, moving); err != nil {
 		return accepting, err
 	}
-	// From here until the others learn of the new node, two nodes accept writes to the same service
-	// and can overwrite each other's changes.
-	if err := c.Client.Node(address).Pause(ctx, distro.RejectServices); err != nil {
+	// From here until the others learn of the new node, two nodes accept writes to the same service.
+	if err := c.Client.Node(address).Pause(ctx, distro.RejectServices.IgnoringPushes()); err != nil {
 		return accepting, err
 	}
 	accepting = time.Now()
 	if err := parallel(current, func(_ int, other string) error { return c.Introduce(ctx, other, []string{address}) }); err != nil {
 		return accepting, err
 	}
-	if err := c.sendLateChanges(ctx, known, current, next); err != nil {
-		return accepting, err
+	return accepting, c.completeJoin(ctx, address, known)
+}
+
+// completeJoin sends what has changed since the former owners had the known lists.
+func (c *Cluster) completeJoin(ctx context.Context, address string, known distro.Datums) error {
+	current, next := distro.NewRing(c.without(address)...), distro.NewRing(c.Nodes...)
+	known, err := c.sendLateChanges(ctx, known, current, next)
+	if err != nil {
+		return err
 	}
-	if err := c.relayChanges(ctx, address, relayed); err != nil {
-		return accepting, err
+	if err := wake.Sleep(ctx, inFlightTime); err != nil {
+		return err
 	}
-	return accepting, retry(ctx, "send "+address+" the other services", func() error { return c.sendRest(ctx, address) })
+	if _, err := c.sendLateChanges(ctx, known, current, next); err != nil {
+		return err
+	}
+	_ = c.spreadDeleted(ctx, address) // repeated below
+	if err := wake.Sleep(ctx, retryWindow); err != nil {
+		return err
+	}
+	return retry(ctx, "send "+address+" the other services", func() error {
+		return cmp.Or(c.Client.Node(address).Pause(ctx, distro.RejectServices), c.spreadDeleted(ctx, address), c.sendRest(ctx, address))
+	})
+}
+
+// spreadDeleted creates the services on the other nodes that a new owner was sent just after their deletion.
+// It would not announce them again, so the others would miss their next instances.
+func (c *Cluster) spreadDeleted(ctx context.Context, address string) error {
+	extra, err := c.Client.Node(address).Datums(ctx)
+	if err != nil {
+		return err
+	}
+	services, err := c.Client.Node(c.without(address)[0]).Counts(ctx)
+	if err != nil {
+		return err
+	}
+	ring := distro.NewRing(c.Nodes...)
+	maps.DeleteFunc(extra, func(k naming.Key, list []distro.Instance) bool {
+		_, known := services[k]
+		return known || len(list) > 0 || ring.Owner(k) != address
+	})
+	return parallel(c.without(address), func(_ int, other string) error { return c.Client.Node(other).Send(ctx, extra) })
 }
 
 // sendRest sends a node that has joined the services that it lacks, and the lists of the other owners.
-// If it was sent a service just after its deletion, the others need that too, or miss its next instances.
 func (c *Cluster) sendRest(ctx context.Context, address string) error {
 	services, err := c.Client.Node(c.without(address)[0]).Lists(ctx)
 	if err != nil {
@@ -125,47 +158,26 @@ func (c *Cluster) sendRest(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	missing, extra := distro.Datums{}, maps.Clone(rest)
-	maps.DeleteFunc(extra, func(k naming.Key, list []distro.Instance) bool { return len(list) > 0 || ring.Owner(k) != address })
+	missing := distro.Datums{}
 	for k := range services {
-		delete(extra, k)
 		if _, known := have[k]; !known && ring.Owner(k) != address && fsm.ValidInV1(k, nil) {
 			missing[k] = rest[k]
 		}
 	}
-	spreadErr := parallel(c.without(address), func(_ int, other string) error { return c.Client.Node(other).Send(ctx, extra) })
-	sendErr := c.Client.Node(address).Send(ctx, missing) // also if another node is unreachable
-	if err := cmp.Or(spreadErr, sendErr); err != nil {
+	if err := c.Client.Node(address).Send(ctx, missing); err != nil {
 		return err
 	}
 	maps.DeleteFunc(rest, func(k naming.Key, _ []distro.Instance) bool { return ring.Owner(k) == address })
 	return c.SendChanged(ctx, rest, c.Snapshots(ctx, []string{address}))
 }
 
-// If a push fails because the receiver is not listening, a Java node retries it after 5 s with its
-// list at that time. retryWindow covers that delay.
 const (
-	retryWindow   = 6 * time.Second
-	relayInterval = 250 * time.Millisecond
+	// retryWindow covers the 5 s after which a Java node retries a failed push, with its list at that time.
+	retryWindow = 6 * time.Second
+	// inFlightTime lets the writes finish that a former owner has accepted. It is shorter than the delay
+	// of Java's pushes, which would mix the new owner's writes with them.
+	inFlightTime = 500 * time.Millisecond
 )
-
-// relayChanges quickly relays changes from a node that has just joined to the others, until they
-// have retried the pushes that it missed during startup. The node would push the changes itself,
-// but only after a second or two, and a retry in between would overwrite them with an older list.
-func (c *Cluster) relayChanges(ctx context.Context, address string, services []naming.Key) error {
-	known := c.Snapshots(ctx, c.without(address))
-	for deadline := time.Now().Add(retryWindow); len(services) > 0 && time.Now().Before(deadline); {
-		if current, err := c.Client.Node(address).Datum(ctx, services...); err == nil && c.SendChanged(ctx, current, known) == nil {
-			for other := range known {
-				known[other] = current
-			}
-		}
-		if err := wake.Sleep(ctx, relayInterval); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 // PauseOthers pauses all nodes except address until [Cluster.Resume]. Services change owners as
 // soon as the nodes see that node's state change. The new owners have seen no heartbeats yet and
@@ -192,28 +204,31 @@ func (c *Cluster) Hold(ctx context.Context, rejected distro.Rejection) (release 
 }
 
 // sendLateChanges sends the new owners the changes that clients have made on the old owners since
-// known was read.
-func (c *Cluster) sendLateChanges(ctx context.Context, known distro.Datums, current, next distro.Ring) error {
+// known was read, and returns the old owners' lists.
+func (c *Cluster) sendLateChanges(ctx context.Context, known distro.Datums, current, next distro.Ring) (distro.Datums, error) {
 	all, err := c.lists(ctx, current)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	maps.DeleteFunc(all, func(k naming.Key, list []distro.Instance) bool {
+	changed := maps.Clone(all)
+	maps.DeleteFunc(changed, func(k naming.Key, list []distro.Instance) bool {
 		return distro.Checksum(known[k]) == distro.Checksum(list)
 	})
-	for owner, late := range movedLists(all, current, next) {
+	for owner, late := range movedLists(changed, current, next) {
 		remote, err := c.Client.Node(owner).Datum(ctx, slices.Collect(maps.Keys(late))...)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		for k, list := range late {
-			late[k] = distro.Merge(known[k], list, remote[k])
+			if late[k] = distro.Merge(known[k], list, remote[k]); distro.Checksum(late[k]) == distro.Checksum(remote[k]) {
+				delete(late, k) // sending it could only undo a write
+			}
 		}
 		if err := c.Client.Node(owner).Send(ctx, late); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return all, nil
 }
 
 // Lists returns the ephemeral instances of all services, each read from its owner.

@@ -126,7 +126,7 @@ func (n *Node) push() {
 	n.mu.Unlock()
 	for _, a := range n.others() {
 		if len(d) > 0 {
-			n.client.Node(a).Send(n.ctx, d) // a node that misses it catches up through the checksums
+			n.send("PUT", a, "/ns/distro/datum", d.WithLastBeat(0)) // a node that misses it catches up through the checksums
 		}
 	}
 }

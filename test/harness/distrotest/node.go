@@ -1,6 +1,7 @@
 package distrotest
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"io"
@@ -357,7 +358,7 @@ func (n *Node) routes() http.Handler {
 	})
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n.work(r.Context())
-		if status := n.limitedStatus(r.RequestURI); status != 0 {
+		if status := n.limitedStatus(r.URL.EscapedPath() + "?" + cmp.Or(r.URL.RawQuery, "null")); status != 0 {
 			w.WriteHeader(status)
 			return
 		}
