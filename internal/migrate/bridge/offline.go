@@ -99,32 +99,45 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 // lookUp finds out at once whether instances that have left a list are offline. On a large remote the
 // next pass comes late, and in a takeover their applications could register here as online before it.
 func (s *session) lookUp(ctx context.Context, key naming.Key, unlisted []*naming.Instance) {
-	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
+	ctx, cancel := context.WithTimeout(ctx, services.DrainGrace)
 	defer cancel()
-	select {
-	case s.recordSem <- struct{}{}:
-		defer func() { <-s.recordSem }()
-	case <-ctx.Done():
+	var all []*naming.Instance
+	if err := wake.Retry(ctx, retryInterval, func() (err error) {
+		all, err = s.readUnlisted(ctx, key, unlisted)
+		return err
+	}); err != nil {
+		s.cfg.Logger.Debug("cannot tell whether an instance has gone offline on the remote server", "service", key.String(), "err", err)
 		return
 	}
-	clusters, addrs := map[string]bool{}, map[naming.Addr]bool{}
-	for _, in := range unlisted {
-		clusters[in.Cluster], addrs[in.Addr()] = true, true
-	}
-	var all []*naming.Instance
-	for cluster := range clusters {
-		read, err := s.server.API.EphemeralInstances(ctx, key, cluster)
-		if err != nil {
-			s.cfg.Logger.Debug("cannot tell whether an instance has gone offline on the remote server", "service", key.String(), "err", err)
-		}
-		all = append(all, read...)
-	}
-	all = slices.DeleteFunc(all, func(in *naming.Instance) bool { return !addrs[in.Addr()] })
 	offline, _ := new(services.Offline).Mirrorable(s.cfg.Views.View(key), all) // outdated overrides wait for the pass
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	update := s.enqueue(key)
 	update.offline = append(update.offline, offline...)
+}
+
+// readUnlisted returns those of the instances that the remote still has.
+func (s *session) readUnlisted(ctx context.Context, key naming.Key, unlisted []*naming.Instance) (all []*naming.Instance, err error) {
+	select {
+	case s.recordSem <- struct{}{}:
+		defer func() { <-s.recordSem }()
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
+	defer cancel()
+	clusters, addrs := map[string]bool{}, map[naming.Addr]bool{}
+	for _, in := range unlisted {
+		clusters[in.Cluster], addrs[in.Addr()] = true, true
+	}
+	for cluster := range clusters {
+		read, err := s.server.API.EphemeralInstances(ctx, key, cluster)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, read...)
+	}
+	return slices.DeleteFunc(all, func(in *naming.Instance) bool { return !addrs[in.Addr()] }), nil
 }
 
 // takeOffline updates an outdated override, so that the next pass can mirror its instance.

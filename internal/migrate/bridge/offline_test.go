@@ -2,14 +2,49 @@ package bridge
 
 import (
 	"errors"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 
 	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/migrate/bridge/services"
 	"nactor/internal/naming"
+	"nactor/internal/sys/wake"
 )
+
+type noViews struct{ naming.Reader }
+
+func (noViews) View(naming.Key) *naming.View { return nil }
+
+func TestLookUpOutlastsAFailure(t *testing.T) {
+	t.Parallel()
+	var failed atomic.Bool
+	remote := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if !failed.Swap(true) {
+			w.WriteHeader(http.StatusInternalServerError)
+			return
+		}
+		w.Write([]byte(`{"count": 1, "list": [{"ip": "127.0.0.1", "port": 80, "clusterName": "DEFAULT", "enabled": false, "ephemeral": true}]}`))
+	}))
+	defer remote.Close()
+	server, err := nacos.New(nacos.Options{URL: remote.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer server.Close()
+	server.API = server.SyncAPI("2.2.3")
+	s := &session{
+		cfg:    Config{Views: noViews{}, Logger: slog.New(slog.DiscardHandler)},
+		server: server, recordSem: make(chan struct{}, 1), pending: map[naming.Key]*serviceUpdate{}, wake: wake.New(),
+	}
+	key := naming.Key{Namespace: "public", Group: "G", Name: "shop"}
+	s.lookUp(t.Context(), key, []*naming.Instance{{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT"}})
+	if update := s.pending[key]; update == nil || len(update.offline) != 1 {
+		t.Errorf("got %+v, want the offline instance", update)
+	}
+}
 
 func TestPushDoesNotWaitForARemoteThatHoldsWrites(t *testing.T) {
 	remote := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
