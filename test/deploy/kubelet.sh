@@ -393,7 +393,25 @@ scene_log() (
         lasting_deregistrations "$all")" = "$query" ]
 )
 
-for scene in ${SCENES:-compare log upgrade replace standalone embedded unsupported}; do
+# Nacos 2.0 reads a token only from a header, and 2.1 reports default switches. The simulated Java does neither.
+# shellcheck disable=SC2317,SC2030,SC2031,SC2034
+scene_old_versions() (
+    borrow curl_config on_each_nacos from_each_nacos switch_requests is_frozen prepare_move retry_move
+    eval "$(grep -E '^(HOLD|FREEZE)=' "$root/deploy/kubernetes/replace-nacos.sh")"
+    token=secret curl_config <<<'{"path": "/v1/ns/service"}' | grep -c '^header "Authorization: Bearer secret"$' >/dev/null
+    tmp=requests nacos=nacos
+    for stub in to_ips fetch; do eval "$stub() { cat; }"; done
+    ready_pods() { echo 127.0.0.1; }
+    clients() { :; }
+    saved() { echo 2.1.2; }
+    request() { jq -c --argjson status "$status" '{$status, body: {pushEnabled: true}}'; }
+    mark_log() { echo marked; }
+    start_move() { jq 'select(.step == "hold").query.value.pushEnabled' requests; }
+    [ "$(status=200 retry_move)" = $'marked\nnull' ]
+    [ "$(status=423 retry_move)" = false ] # a rerun keeps the lists frozen
+)
+
+for scene in ${SCENES:-compare log old_versions upgrade replace standalone embedded unsupported}; do
     step "$scene"
     "scene_$scene"
     helm uninstall nactor --ignore-not-found >helm.out
