@@ -305,6 +305,7 @@ func TestJoinSpreadsDeletedServicesFirst(t *testing.T) {
 	t.Parallel()
 	distrosim.Run(t, func(t *distrosim.T) {
 		nodes, c := beforeJoin(t)
+		register(t, nodes[0].Address, serviceOf(c, nodes[2].Address, "s").Name, "")
 		k := serviceOf(c, nodes[2].Address, "deleted")
 		if err := c.Client.Node(nodes[2].Address).Send(t.Context(), distro.Datums{k: nil}); err != nil {
 			t.Fatal(err)
