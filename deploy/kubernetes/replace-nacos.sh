@@ -234,8 +234,9 @@ compare_lists() {
 }
 
 # The bridge does not copy these. One may have changed since the import, or the imported pod may lag behind.
+# Nacos deletes an empty service with its settings, and Nactor keeps it.
 compare_settings() {
-    all_services | jq -c --arg ips "$(nacos_ips)" "$JQ"'[{host: ("localhost", ($ips | split("\n")[])), path: "/v1/ns/service", query: key}]' |
+    services | jq -c --arg ips "$(nacos_ips)" "$JQ"'select(.listed != []) | [{host: ("localhost", ($ips | split("\n")[])), path: "/v1/ns/service", query: key}]' |
         agree "Nactor and a pod of Nacos have different service settings" \
             '.body | objects | {protectThreshold: (.protectThreshold // 0 | . * 1000 | round / 1000 | select(. > 0))}, (.metadata // {} | to_entries[])'
 }
@@ -583,13 +584,13 @@ refresh_lists() {
 }
 
 # Before 2.2, Nacos may run the 1.x logic, also after a restart of a pod, and that deletes a service with its instances.
-# upgraded_containers prints the IDs of its containers if none does. The request updates all lists, so it must
+# upgraded_containers TIMEOUT prints the IDs of its containers if none does. The request updates all lists, so it must
 # precede the freeze. 2.0.0 and 2.0.1 lack it.
 upgraded_containers() {
     local ids
     [[ $version =~ ^2\.[01]\. ]] || { echo all && return; }
     ids=$(container_ids)
-    nacos_ips | jq -Rc '{host: ., path: "/v1/ns/upgrade/ops/metrics", timeout: 10}' | request |
+    nacos_ips | jq -Rc --argjson timeout "$1" '{host: ., path: "/v1/ns/upgrade/ops/metrics", $timeout}' | request |
         jq -rs --arg ids "$ids" 'if any and all(.body | tostring | test("upgraded += true")) then $ids else "none" end'
 }
 container_ids() { nacos_pods | jq -r '[.[].status.containerStatuses[]?.containerID] | join(" ")'; }
@@ -663,7 +664,7 @@ switch() {
         compare_lists "$(nacos_ips | sed -n 1p)" # Nacos's own nodes and pushes can disagree on the rest
         compare_settings
         hidden=$(hidden_switches)
-        upgraded=$(upgraded_containers)
+        upgraded=$(upgraded_containers 300)
         state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch |
             jq -c --argjson state "$state" --arg version "$version" --argjson hidden "$hidden" --arg upgraded "$upgraded" \
                 '$state + (. + $hidden | {healthCheckEnabled, $version, $upgraded})')
@@ -672,7 +673,7 @@ switch() {
         log_in localhost
         if [ "$phase" = returning ]; then
             await_hand_over
-            upgraded=$(version=$(saved .version) upgraded_containers)
+            upgraded=$(version=$(saved .version) upgraded_containers 10) # Nacos may have failed
             state=$(jq -c --arg upgraded "$upgraded" '. + {$upgraded}' <<<"$state")
             set_phase switching
         fi

@@ -365,7 +365,7 @@ settings() (
     borrow die agree compare_settings
     body=$1
     sleep() { SECONDS=$((SECONDS + 60)); }
-    all_services() { echo '{"namespace": "public", "group": "g", "name": "s"}'; }
+    services() { echo "{\"namespace\": \"public\", \"group\": \"g\", \"name\": \"s\", \"listed\": ${listed:-[1]}}"; }
     nacos_ips() { printf 'a\nb\n'; }
     request() { jq -c --argjson body "$body" '{status: 200, body: (if .host == "b" then $body else {protectThreshold: 0.1} end)}'; }
     compare_settings
@@ -378,6 +378,7 @@ scene_compare() {
     rejects '"differing":\["b"\]' compare '["a", $n], ["a", "b", $n + 1]'
     rejects 'they differ' compare 'if $n == 0 then ["a"] else null end, []'
     settings '{"protectThreshold": 0.10000000149, "metadata": {}}'
+    listed='[]' settings '{"protectThreshold": 0}'
     rejects 'different service settings' settings '{"protectThreshold": 0}'
     rejects 'different service settings' settings '{"protectThreshold": 0.1, "metadata": {"a": "b"}}'
 }
