@@ -300,6 +300,34 @@ func TestJoinOutlastsLatePushes(t *testing.T) {
 	})
 }
 
+// On a slow former owner, the new one's pushed writes must not count as late writes of its own.
+func TestJoinUndoesNoDeregistration(t *testing.T) {
+	t.Parallel()
+	distrosim.Run(t, func(t *distrosim.T) {
+		nodes, c := beforeJoin(t)
+		joining := c.Client.Node(nodes[2].Address)
+		k := serviceOf(c, joining.Address, "s")
+		register(t, nodes[0].Address, k.Name, "")
+		former := t.Client().Node(distro.NewRing(c.Nodes[:2]...).Owner(k))
+		reads := 0
+		c.Client.HTTP = t.Intercept(func(r *http.Request) error {
+			if r.URL.Host != former.Address || !strings.HasSuffix(r.URL.Path, "/datums") {
+				return nil
+			}
+			if reads++; reads != 3 {
+				return nil
+			}
+			time.Sleep(3 * time.Second) // virtual
+			gone := nodes[2].Datums()[k][0]
+			gone.Cluster = "gone"
+			return former.Send(t.Context(), distro.Datums{k: {nodes[2].Datums()[k][0], gone}})
+		})
+		if _, err := c.Join(t.Context(), joining.Address); err != nil || len(nodes[2].Datums()[k]) != 1 {
+			t.Errorf("the new owner has %+v: %v", nodes[2].Datums()[k], err)
+		}
+	})
+}
+
 // A client may soon register again in a service that only the joining node still has.
 func TestJoinSpreadsDeletedServicesFirst(t *testing.T) {
 	t.Parallel()

@@ -99,12 +99,13 @@ func (c *Cluster) Join(ctx context.Context, address string) (accepting time.Time
 	if err := parallel(current, func(_ int, other string) error { return c.Introduce(ctx, other, []string{address}) }); err != nil {
 		return accepting, err
 	}
-	return accepting, c.completeJoin(ctx, address, known)
+	return accepting, c.completeJoin(ctx, address, known, accepting)
 }
 
 // completeJoin sends what has changed since the former owners had the known lists.
-func (c *Cluster) completeJoin(ctx context.Context, address string, known distro.Datums) error {
+func (c *Cluster) completeJoin(ctx context.Context, address string, known distro.Datums, accepting time.Time) error {
 	current, next := distro.NewRing(c.without(address)...), distro.NewRing(c.Nodes...)
+	retried := time.Now().Add(retryWindow)
 	known, err := c.sendLateChanges(ctx, known, current, next)
 	if err != nil {
 		return err
@@ -112,15 +113,20 @@ func (c *Cluster) completeJoin(ctx context.Context, address string, known distro
 	if err := wake.Sleep(ctx, inFlightTime); err != nil {
 		return err
 	}
-	if _, err := c.sendLateChanges(ctx, known, current, next); err != nil {
-		return err
+	unmixed, cancel := context.WithDeadline(ctx, accepting.Add(pushDelay))
+	defer cancel()
+	if latest, err := c.lists(unmixed, current); err == nil { // otherwise the first read was late enough
+		if err := c.mergeChanges(ctx, known, latest, current, next); err != nil {
+			return err
+		}
 	}
-	_ = c.spreadDeleted(ctx, address) // repeated below
-	if err := wake.Sleep(ctx, retryWindow); err != nil {
+	sendRest := func() error { return cmp.Or(c.spreadDeleted(ctx, address), c.sendRest(ctx, address)) }
+	_ = sendRest() // repeated below
+	if err := wake.Sleep(ctx, time.Until(retried)); err != nil {
 		return err
 	}
 	return retry(ctx, "send "+address+" the other services", func() error {
-		return cmp.Or(c.Client.Node(address).Pause(ctx, distro.RejectServices), c.spreadDeleted(ctx, address), c.sendRest(ctx, address))
+		return cmp.Or(c.Client.Node(address).Pause(ctx, distro.RejectServices), sendRest())
 	})
 }
 
@@ -172,11 +178,12 @@ func (c *Cluster) sendRest(ctx context.Context, address string) error {
 }
 
 const (
-	// retryWindow covers the 5 s after which a Java node retries a failed push, with its list at that time.
-	retryWindow = 6 * time.Second
-	// inFlightTime lets the writes finish that a former owner has accepted. It is shorter than the delay
-	// of Java's pushes, which would mix the new owner's writes with them.
+	// inFlightTime lets the writes finish that a former owner has accepted.
 	inFlightTime = 500 * time.Millisecond
+	// pushDelay is when a Java node pushes a change. From then on, a former owner also has the new one's writes.
+	pushDelay = 2 * time.Second
+	// retryWindow covers the 5 s after which it retries a failed push, with its list at that time.
+	retryWindow = 5*time.Second + pushDelay
 )
 
 // PauseOthers pauses all nodes except address until [Cluster.Resume]. Services change owners as
@@ -210,6 +217,11 @@ func (c *Cluster) sendLateChanges(ctx context.Context, known distro.Datums, curr
 	if err != nil {
 		return nil, err
 	}
+	return all, c.mergeChanges(ctx, known, all, current, next)
+}
+
+// mergeChanges applies to the new owners what has turned the old owners' lists from known into all.
+func (c *Cluster) mergeChanges(ctx context.Context, known, all distro.Datums, current, next distro.Ring) error {
 	changed := maps.Clone(all)
 	maps.DeleteFunc(changed, func(k naming.Key, list []distro.Instance) bool {
 		return distro.Checksum(known[k]) == distro.Checksum(list)
@@ -217,7 +229,7 @@ func (c *Cluster) sendLateChanges(ctx context.Context, known distro.Datums, curr
 	for owner, late := range movedLists(changed, current, next) {
 		remote, err := c.Client.Node(owner).Datum(ctx, slices.Collect(maps.Keys(late))...)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		for k, list := range late {
 			if late[k] = distro.Merge(known[k], list, remote[k]); distro.Checksum(late[k]) == distro.Checksum(remote[k]) {
@@ -225,10 +237,10 @@ func (c *Cluster) sendLateChanges(ctx context.Context, known distro.Datums, curr
 			}
 		}
 		if err := c.Client.Node(owner).Send(ctx, late); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return all, nil
+	return nil
 }
 
 // Lists returns the ephemeral instances of all services, each read from its owner.

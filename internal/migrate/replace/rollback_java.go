@@ -27,6 +27,9 @@ import (
 // empty until the copy reaches them, and would delete them in the whole cluster after two minutes.
 const delayCleaning = "-Dnacos.naming.empty-service.clean.initial-delay-ms=3600000"
 
+// swallowPushes lets a joining node acknowledge a large push that it ignores. Tomcat would close the connection after 2 MB.
+const swallowPushes = "-Dserver.tomcat.max-swallow-size=512MB"
+
 // javaCommand returns the command with which Java last ran in the home.
 func (r *rollback) javaCommand() (machine.Command, error) {
 	c, err := machine.LoadCommand(r.Home)
@@ -74,7 +77,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		}
 		// Without file.encoding, Java would decode the restored user names with the system's
 		// charset.
-		if pid, err = r.StartJavaWith(c, "-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning); err != nil {
+		if pid, err = r.StartJavaWith(c, "-Dnacos.naming.data.warmup=true", "-Dfile.encoding=UTF-8", delayCleaning, swallowPushes); err != nil {
 			r.KeepJavaStopped()
 			return "", errors.Join(err, javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches()))
 		}
