@@ -2,6 +2,7 @@ package query
 
 import (
 	"context"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -22,6 +23,14 @@ func (a *Querier) SubscribersLike(ctx context.Context, like naming.Key, everywhe
 		}, func(_ string, m *actorpb.SubscribersAnswer) { all = append(all, m.Naming()...) })
 	}
 	return all
+}
+
+// MayHaveUDPSubscribers reports whether any node has one, or too many subscribers to tell.
+func (a *Querier) MayHaveUDPSubscribers(ctx context.Context) bool {
+	return slices.ContainsFunc(a.cfg.Views.Namespaces(), func(namespace string) bool {
+		all := a.SubscribersLike(ctx, naming.Key{Namespace: namespace}, true)
+		return len(all) >= maxResults || slices.ContainsFunc(all, func(s naming.Subscription) bool { return s.Connection == "" })
+	})
 }
 
 // subscribers lists the subscribers of this node.

@@ -4,6 +4,7 @@ package system
 
 import (
 	"fmt"
+	"net"
 	"net/url"
 	"runtime"
 	"slices"
@@ -136,6 +137,32 @@ func (s *bridgeTest) start(more ...string) {
 	s.Helper()
 	if out, err := nactor(s.T, append([]string{"bridge", "start", "--to", "http://" + s.remote.Addr, "--server", s.local.addr}, more...)...); err != nil {
 		s.Fatal(out)
+	}
+}
+
+// A 1.x client that has moved to the remote would be pushed the lists that the stop empties.
+func TestBridgeStopOutlastsUDPSubscriptions(t *testing.T) {
+	tier.Full(t)
+	t.Parallel()
+	s := &bridgeTest{t, newClient(t, proctest.Start(t, t.TempDir()).Addr), nacostest.Start(t, "2.5.1")}
+	s.registerRemote(1)
+	s.start()
+	s.awaitListed(1)
+	socket, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer socket.Close()
+	port := fmt.Sprint(socket.LocalAddr().(*net.UDPAddr).Port)
+	s.local.doAs("Nacos-Java-Client:v1.4.2", "GET", "/nacos/v1/ns/instance/list", url.Values{"serviceName": {"s"}, "udpPort": {port}, "clientIP": {"127.0.0.1"}})
+	subscribed := func() bool {
+		return strings.Contains(s.local.must("GET", "/nacos/v1/ns/service/subscribers", url.Values{"serviceName": {"s"}}), port)
+	}
+	if !subscribed() {
+		t.Fatal("the client has not subscribed")
+	}
+	if out, err := nactor(t, "bridge", "stop", "--server", s.local.addr); err != nil || subscribed() {
+		t.Errorf("the bridge has stopped under a subscriber, or not at all: %s", out)
 	}
 }
 

@@ -74,6 +74,7 @@ func (n *Node) buildMigration(context.Context) (err error) {
 			}
 			return bridge.RoleAmong(n.directory.Owners(), n.directory.ID)
 		},
+		UDPSubscribers: n.services.Querier.MayHaveUDPSubscribers,
 	})
 	n.takeover = copies.NewTakeover(n.copiesConfig(), n.bridge)
 	n.views.Watch(n.bridge.Changed)

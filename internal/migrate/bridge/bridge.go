@@ -26,6 +26,8 @@ type Config struct {
 	ProcessID  func() string // identifies this run of this node
 	Role       func() Role   // this node's current role
 	Standalone bool          // there are no other nodes
+
+	UDPSubscribers func(context.Context) bool // reports whether any node may have one
 }
 
 // Bridge runs this node's part of the bridge.

@@ -49,6 +49,8 @@ const (
 	// acceptTimeout is how long the leader may take to start the last sync.
 	acceptTimeout   = 20 * time.Second
 	fullSyncTimeout = 10 * time.Minute
+	// expiryInterval is how often both kinds of server drop expired subscriptions.
+	expiryInterval = 5 * time.Second
 )
 
 // Stop syncs everything one last time, compares both sides, and stops the bridge. The instances
@@ -95,6 +97,7 @@ func (b *Bridge) finish(ctx context.Context, settings Settings, also []string, o
 	if err := s.checkNoRemoteBridge(probeCtx); err != nil {
 		return err
 	}
+	b.outlastSubscriptions(ctx)
 	if err := awaitFullSync(ctx, b.cfg.Documents, also); err != nil {
 		out.SyncProblem = err.Error()
 	}
@@ -109,6 +112,15 @@ func (b *Bridge) finish(ctx context.Context, settings Settings, also []string, o
 		}
 	}
 	return nil
+}
+
+// outlastSubscriptions waits while a 1.x client may have just moved, in either direction. The server that
+// it has left pushes to it until its subscription expires, and after the stop those lists would be empty.
+func (b *Bridge) outlastSubscriptions(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, min(b.cfg.Contents.Settings.Switches().SubscriptionTTL()+2*expiryInterval, fullSyncTimeout/2))
+	defer cancel()
+	for b.cfg.UDPSubscribers(ctx) && wake.Sleep(ctx, expiryInterval) == nil {
+	}
 }
 
 // unusable reports whether trying again is pointless: no server of the remote responds, or it runs

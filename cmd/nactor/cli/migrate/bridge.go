@@ -299,7 +299,8 @@ func bridgeStopCommand() *cobra.Command {
 		Use:   "stop",
 		Short: "Sync one last time, and stop syncing",
 		Long: `Syncs everything one last time, lists what still differs, and stops the bridge. Seconds
-later, each server lists only the instances registered with it.
+later, each server lists only the instances registered with it. With 1.x subscribers it
+first waits up to 40 s, because a server still pushes to a client that has just left it.
 
 While configs or gray releases exist only on the remote server, or its configs cannot be
 read, it exits with 1 and the bridge keeps running, unless --force is given. If the
