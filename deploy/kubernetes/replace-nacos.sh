@@ -574,12 +574,15 @@ lasting_deregistrations() {
 
 # refresh_lists EPHEMERAL updates the frozen lists of all other services: Raft may be slow, and from 2.3 on, SDKs write
 # persistent instances over gRPC. Only a deletion does that, which a node refuses unless its list is empty.
+# Before 2.1.1, it then lists the instances as ephemeral, which the bridge can correct only in a service that it knows.
 refresh_lists() {
-    local except deletions
+    local kinds deletions unknown=persistent
     runs_2x_logic || return 0
-    except=$(dump services | jq -sc --slurpfile ephemeral <(echo "$1") "$JQ"'($ephemeral | map(key)) - map(select(.instances) | key) | INDEX(del(.groupName) | tojson)') &&
-        deletions=$(from_each_nacos /v1/ns/service/names | jq -c --slurpfile except <(echo "$except") '.host as $host | .body | .services // ."META-INF/services" |
-            to_entries[] | {namespaceId: .key, serviceName: .value[]} | select($except[0][tojson] | not) | {$host, method: "DELETE", path: "/v1/ns/service", query: .}') &&
+    [[ ! $(saved .version) =~ ^2\.(0\.|1\.0) ]] || unknown=skipped
+    kinds=$(dump services | jq -sc --slurpfile ephemeral <(echo "$1") "$JQ"'def all_are($kind): map({(key | del(.groupName) | tojson): $kind}) | add;
+            ($ephemeral | all_are("ephemeral")) + (map(select(.instances)) | all_are("persistent"))') &&
+        deletions=$(from_each_nacos /v1/ns/service/names | jq -c --slurpfile kinds <(echo "$kinds") --arg unknown $unknown '.host as $host | .body | .services // ."META-INF/services" |
+            to_entries[] | {namespaceId: .key, serviceName: .value[]} | select(($kinds[0][tojson] // $unknown) == "persistent") | {$host, method: "DELETE", path: "/v1/ns/service", query: .}') &&
         request <<<"$deletions" | jq -se 'all(.status | IN(0, 403, 503) | not)' >/dev/null
 }
 

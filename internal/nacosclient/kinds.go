@@ -15,8 +15,8 @@ import (
 // concurrent use.
 //
 // Nacos gives all instances in a list the kind of their service. That turns ephemeral if its metadata
-// is loaded first after a restart, and before 2.1.1 with each edit of an instance. Since 2.2, the
-// server's clients show the true kind: a persistent instance belongs to the client "ip:port#false".
+// is loaded first after a restart, and before 2.1.1 with each edit of an instance or refused deletion.
+// Since 2.2, the server's clients show the true kind: a persistent instance belongs to the client "ip:port#false".
 // Earlier versions list no clients, but have a request that rebuilds all lists with the right kind.
 //
 // Both are expensive, so they happen only for a list without persistent instances, and all services
@@ -33,6 +33,7 @@ type kindResolver struct {
 type clientSurvey struct {
 	began, ended time.Time
 	rebuilt      bool            // the server has rebuilt its lists instead
+	frozen       bool            // it could not do that either
 	err          error           // why ids is unknown; nil if the server lacks the API
 	ids          map[string]bool // of the persistent clients
 	published    sync.Map        // ID to []naming.Key, requested on demand
@@ -102,7 +103,8 @@ func (k *kindResolver) survey(ctx context.Context, notBefore time.Time) (*client
 	}
 	next := &clientSurvey{began: time.Now(), ids: map[string]bool{}}
 	ids, err := k.api.clients().ids(ctx, persistentClient)
-	if err != nil && !transient(ctx, err) && !k.frozen(ctx) { // it may be a Nacos before 2.2
+	lacksAPI := err != nil && !transient(ctx, err) // it may be a Nacos before 2.2
+	if next.frozen = lacksAPI && k.frozen(ctx); lacksAPI && !next.frozen {
 		_, rebuildErr := k.api.clients().Get(ctx, "/v1/ns/upgrade/ops/metrics", nil)
 		next.rebuilt = rebuildErr == nil
 		if next.rebuilt || NoSuchAPI(err) || transient(ctx, rebuildErr) {
@@ -146,6 +148,9 @@ func (k *kindResolver) failsRead(ctx context.Context, err error) bool {
 // correct makes the instances persistent that a persistent client has registered in the service.
 func (k *kindResolver) correct(ctx context.Context, s *Service, survey *clientSurvey) error {
 	s.KindsErr = survey.err
+	if survey.frozen {
+		s.Unverified = s.ephemeral
+	}
 	var ephemeral []*naming.Instance
 	for _, in := range s.ephemeral {
 		services, err := k.published(ctx, survey, persistentClientID(in.Addr()))

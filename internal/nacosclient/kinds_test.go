@@ -160,8 +160,9 @@ func TestFrozenListsAreNotRebuilt(t *testing.T) {
 				nacos.serveHTTP(w, r)
 			}
 		})
-		if _, err := c.SyncAPI(version).Service(t.Context(), naming.Key{Namespace: "public", Group: "g", Name: "db"}); err != nil {
-			t.Fatal(err)
+		s, err := c.SyncAPI(version).Service(t.Context(), naming.Key{Namespace: "public", Group: "g", Name: "db"})
+		if err != nil || len(s.Unverified) != 1 {
+			t.Fatalf("Nacos %s: got %+v, %v; want an unverified instance", version, s, err)
 		}
 		if !nacos.confused.Load() {
 			t.Errorf("Nacos %s has rebuilt its lists", version)

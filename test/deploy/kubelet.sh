@@ -394,6 +394,20 @@ scene_log() (
         lasting_deregistrations "$all")" = "$query" ]
 )
 
+# refreshed VERSION prints the services whose frozen lists the switch updates.
+# shellcheck disable=SC2317,SC2030,SC2031
+refreshed() (
+    borrow refresh_lists
+    version=$1
+    runs_2x_logic() { :; }
+    saved() { echo "$version"; }
+    dump() { echo '{"namespace": "public", "group": "g", "name": "db", "instances": [{}]}'; }
+    from_each_nacos() { echo '{"host": "a", "body": {"services": {"public": ["g@@db", "g@@web", "g@@new"]}}}'; }
+    request() { jq -r .query.serviceName | paste -sd' ' >refreshed; }
+    refresh_lists '{"namespace": "public", "group": "g", "name": "web"}'
+    cat refreshed
+)
+
 # Nacos 2.0 reads a token only from a header, and 2.1 reports default switches. The simulated Java does neither.
 # shellcheck disable=SC2317,SC2030,SC2031,SC2034
 scene_old_versions() (
@@ -410,6 +424,8 @@ scene_old_versions() (
     start_move() { jq 'select(.step == "hold").query.value.pushEnabled' requests; }
     [ "$(status=200 retry_move)" = $'marked\nnull' ]
     [ "$(status=423 retry_move)" = false ] # a rerun keeps the lists frozen
+    [ "$(refreshed 2.1.1)" = 'g@@db g@@new' ]
+    [ "$(refreshed 2.0.3)" = g@@db ]
 )
 
 for scene in ${SCENES:-compare log old_versions upgrade replace standalone embedded unsupported}; do

@@ -91,7 +91,24 @@ func (c *comparer) remoteInstances(ctx context.Context, key naming.Key) (map[str
 	if service == nil {
 		return nil, err
 	}
-	return persistentByPart(service.Instances), nil
+	return persistentByPart(slices.Concat(service.Instances, mislabeled(service.Unverified, c.cfg.Views.View(key)))), nil
+}
+
+// mislabeled returns a service's unverified instances as persistent if that is their kind here. Otherwise
+// they would count as deregistered. view may be nil.
+func mislabeled(unverified []*naming.Instance, view *naming.View) (persistent []*naming.Instance) {
+	if len(persistentByPart(services.Applications(view))) == 0 {
+		return nil
+	}
+	for _, in := range unverified {
+		if view.FindClient(in.IP, in.Port, false) == nil && view.FindClient(in.IP, in.Port, true) != nil {
+			return nil // the 1.x logic allows both kinds, and labels them rightly
+		}
+		in := *in
+		in.Ephemeral = false
+		persistent = append(persistent, &in)
+	}
+	return persistent
 }
 
 // inspectService returns the persistent instances of a service.
