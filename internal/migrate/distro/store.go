@@ -49,11 +49,11 @@ nacos.naming.use-new-raft.first=true
 
 // warmUpSettings make it reject clients until it has loaded the ephemeral instances. Nactor 0.3.0 wrote
 // joinSettings without them.
-const warmUpSettings = "# Likewise.\nnacos.naming.data.warmup=true\n" + loadRetrySetting + "\n"
+const warmUpSettings = "# Likewise.\nnacos.naming.data.warmup=true\n" + LoadRetrySetting + "\n"
 
-// loadRetrySetting shortens the delay before a node tries again to load the ephemeral instances. The first
+// LoadRetrySetting shortens the delay before a node tries again to load the ephemeral instances. The first
 // attempt can fail by a race at startup. After the default of 30 s, the load overwrites newer writes.
-const loadRetrySetting = "nacos.naming.distro.loadDataRetryDelayMillis=500"
+const LoadRetrySetting = "nacos.naming.distro.loadDataRetryDelayMillis=500"
 
 // LastRan returns when a Java node last wrote to its raft log in a home, or the zero time.
 func LastRan(home string) (last time.Time) {
