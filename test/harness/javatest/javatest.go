@@ -140,7 +140,17 @@ func StartNodes(t testing.TB, nodes []*Node) []*Node {
 		return err
 	})
 	proctest.Eventually(t, nodes[0].Timeout, "all Java nodes see each other and have leaders", func() error { return checkFormed(t.Context(), nodes) })
+	proctest.Eventually(t, nodes[0].Timeout, "all Java nodes have loaded the others' instances", func() bool {
+		return len(nodes) == 1 || !slices.ContainsFunc(nodes, (*Node).loadsAgain)
+	})
 	return nodes
+}
+
+// loadsAgain reports whether the node's first load of a snapshot has failed. The next, 30 s later, overwrites recent writes.
+func (n *Node) loadsAgain() bool {
+	log, _ := os.ReadFile(filepath.Join(n.Home, "logs/protocol-distro.log")) // a simulated node has none
+	text := string(log)
+	return strings.LastIndex(text, "[DISTRO-INIT]") > strings.LastIndex(text, "[DISTRO-INIT] load snapshot data success")
 }
 
 // freePorts returns n free HTTP ports whose derived ports, for Java and for Nactor, are free too. A
