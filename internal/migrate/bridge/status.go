@@ -235,5 +235,5 @@ func (s Settings) addresses() []string {
 // serverOptions returns the options for the i-th remote server, wrapping around.
 func (s Settings) serverOptions(i int) nacos.Options {
 	all := s.addresses()
-	return nacos.Options{URL: all[i%len(all)], User: s.User, Password: s.Password, TLS: s.GRPCTLS, BridgeID: s.ID}
+	return nacos.Options{URL: all[i%len(all)], User: s.User, Password: s.Password, TLS: s.GRPCTLS, BridgeID: s.ID, KeepOverrides: s.HandOver}
 }

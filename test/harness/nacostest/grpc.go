@@ -136,6 +136,9 @@ func (n *Nacos) handle(id string, m *grpcpb.Payload) *grpcpb.Payload {
 	case "InstanceRequest registerInstance":
 		n.put(id, s, []Instance{r.Instance})
 	case "InstanceRequest deregisterInstance":
+		if old := n.publishes[id][s]; len(old) == 1 && n.Version < "2.1.1" {
+			n.expiring = append(n.expiring, overrideKey{s, old[0].IP})
+		}
 		n.put(id, s, nil)
 	case "BatchInstanceRequest batchRegisterInstance", "BatchInstanceRequest none":
 		switch {

@@ -70,6 +70,7 @@ type Nacos struct {
 	records     map[Service]map[string]*record // 1.x only, by IP
 	owners      map[string]string              // 1.x only: the IP that each client has registered
 	overrides   map[overrideKey]Instance
+	expiring    []overrideKey // see OverrideExpires
 	configs     configStore
 	intercept   atomic.Pointer[Interceptor]
 	requests    int
@@ -262,6 +263,13 @@ func (n *Nacos) Registered(s Service, ip string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return slices.ContainsFunc(n.registered(s), func(in Instance) bool { return in.IP == ip })
+}
+
+// OverrideExpires reports whether a Nacos before 2.1.1 would delete an address's override after a deregistration over gRPC.
+func (n *Nacos) OverrideExpires(s Service, ip string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.Contains(n.expiring, overrideKey{s, ip})
 }
 
 // Listed returns the instances that clients see as sorted "ip:port", with "-" after unhealthy ones.

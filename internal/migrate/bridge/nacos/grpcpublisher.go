@@ -124,9 +124,18 @@ next:
 	return after
 }
 
+// placeholder is offline, and overwrites a copy that is about to end. A minute after a single deregistration,
+// Nacos deletes the override of its address, even if an application has registered there.
+var placeholder = &naming.Instance{IP: "127.0.0.1", Port: 1, Cluster: naming.DefaultCluster, Weight: 1, Ephemeral: true}
+
 // send registers the instances of a service over a connection, and deletes any parked duplicates
 // (see parking.go).
 func (p *grpcPublisher) send(c *api.Conn, key naming.Key, all []*naming.Instance) error {
+	if len(all) == 0 && !p.server.supportsBatch && p.server.options.KeepOverrides {
+		if err := p.register(c, key, []*naming.Instance{placeholder}); err != nil {
+			return err
+		}
+	}
 	err := p.register(c, key, all)
 	if err == nil && time.Now().Before(p.parkedUntil) {
 		err = p.server.Unpark(p.ctx, key, all...)

@@ -24,6 +24,8 @@ type Options struct {
 	TLS            bool   // for gRPC; for HTTP the URL's scheme decides
 	Token          *Token // shared with other clients of the same cluster; nil for a new one
 	BridgeID       string
+	// KeepOverrides is for a server that the applications move to: the end of a copy must not expire their override.
+	KeepOverrides bool
 }
 
 // Token caches an access token. The zero value has none.
