@@ -319,7 +319,7 @@ check_nacos() {
     is_ready "$nacos" || die "not all pods of $nacos are ready. Nothing was changed"
     version=$(kube exec "$nacos-0" -c "$(container)" -- sh -c 'curl -s -m 20 --noproxy "*" "$1" || wget -qO- -T 20 "$1" || true' - \
         http://127.0.0.1:8848/nacos/v1/console/server/state 2>/dev/null | jq -Rrs 'fromjson? | .version? // ""')
-    [[ $version = 2.* ]] || die "this script needs a Nacos 2.x at port 8848 and the path /nacos, and $nacos-0 reports ${version:-no version there, like Nacos 3}.
+    [[ $version = 2.* && $version != 2.0.[01] && $version != 2.0.0-* ]] || die "this script needs a Nacos 2.x from 2.0.2 on, at port 8848 and the path /nacos, and $nacos-0 reports ${version:-no version there, like Nacos 3}.
 Install Nactor's chart with storage of its own, and migrate with a bridge: docs/kubernetes-migration.md#other-versions. Nothing was changed"
 }
 check_storage() {
@@ -588,7 +588,7 @@ refresh_lists() {
 
 # Before 2.2, Nacos may run the 1.x logic, also after a restart of a pod, and that deletes a service with its instances.
 # upgraded_containers TIMEOUT prints the IDs of its containers if none does. The request updates all lists, so it must
-# precede the freeze. 2.0.0 and 2.0.1 lack it.
+# precede the freeze.
 upgraded_containers() {
     local ids
     [[ $version =~ ^2\.[01]\. ]] || { echo all && return; }
