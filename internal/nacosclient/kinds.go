@@ -17,13 +17,16 @@ import (
 // Nacos gives all instances in a list the kind of their service. That turns ephemeral if its metadata
 // is loaded first after a restart, and before 2.1.1 with each edit of an instance or refused deletion.
 // Since 2.2, the server's clients show the true kind: a persistent instance belongs to the client "ip:port#false".
-// Earlier versions list no clients, but have a request that rebuilds all lists with the right kind.
+// Earlier versions list no clients, but have a request that rebuilds all lists with the kind of their
+// service. If that is wrong too, only their port for other nodes tells.
 //
 // Both are expensive, so they happen only for a list without persistent instances, and all services
 // share the result.
 type kindResolver struct {
 	api    dialect
 	latest chan *clientSurvey // holds one, except while that is being replaced
+	// asMember runs a function on a connection to the port for other nodes.
+	asMember func(context.Context, func(distroNode) error) error
 	// readsOnce is for a caller that cannot try again later. It gets any failure as [Service.KindsErr].
 	readsOnce     bool
 	wasPersistent sync.Map // the naming.Keys whose last list had persistent instances
@@ -36,6 +39,7 @@ type clientSurvey struct {
 	frozen       bool            // it could not do that either
 	err          error           // why ids is unknown; nil if the server lacks the API
 	ids          map[string]bool // of the persistent clients
+	ephemeral    Registrations   // after a rebuild, if the port for other nodes is open
 	published    sync.Map        // ID to []naming.Key, requested on demand
 }
 
@@ -44,7 +48,7 @@ type clientSurvey struct {
 const maxSurveyAge = time.Minute
 
 func newKindResolver(api dialect) *kindResolver {
-	k := &kindResolver{api: api, latest: make(chan *clientSurvey, 1)}
+	k := &kindResolver{api: api, latest: make(chan *clientSurvey, 1), asMember: api.clients().Client.asMember}
 	k.latest <- &clientSurvey{}
 	return k
 }
@@ -114,6 +118,12 @@ func (k *kindResolver) survey(ctx context.Context, notBefore time.Time) (*client
 	if k.failsRead(ctx, err) {
 		return nil, err
 	}
+	if next.rebuilt {
+		_ = k.asMember(ctx, func(n distroNode) (err error) { // the port is often closed
+			next.ephemeral, err = n.ephemeralRegistrations()
+			return err
+		})
+	}
 	if !NoSuchAPI(err) {
 		next.err = err
 	}
@@ -148,8 +158,10 @@ func (k *kindResolver) failsRead(ctx context.Context, err error) bool {
 // correct makes the instances persistent that a persistent client has registered in the service.
 func (k *kindResolver) correct(ctx context.Context, s *Service, survey *clientSurvey) error {
 	s.KindsErr = survey.err
-	if survey.frozen {
-		s.Unverified = s.ephemeral
+	if err := k.querySuspects(ctx, s, survey); err != nil && !k.readsOnce {
+		return err
+	} else if err != nil {
+		s.KindsErr = err
 	}
 	var ephemeral []*naming.Instance
 	for _, in := range s.ephemeral {
@@ -166,17 +178,52 @@ func (k *kindResolver) correct(ctx context.Context, s *Service, survey *clientSu
 		}
 	}
 	s.ephemeral, s.Ephemeral = ephemeral, len(ephemeral)
+	if len(s.Instances)+len(survey.ephemeral[s.Key]) == 0 && (survey.rebuilt || survey.frozen) {
+		s.Unverified = ephemeral
+	}
 	s.sort()
 	return nil
 }
 
+// querySuspects adds the persistent clients at a service's addresses to the survey, if no ephemeral client has that service.
+func (k *kindResolver) querySuspects(ctx context.Context, s *Service, survey *clientSurvey) error {
+	if survey.ephemeral == nil || len(survey.ephemeral[s.Key]) > 0 {
+		return nil
+	}
+	suspects := slices.DeleteFunc(slices.Clone(s.ephemeral), func(in *naming.Instance) bool {
+		_, known := survey.published.Load(persistentClientID(in.Addr()))
+		return known
+	})
+	if len(suspects) == 0 {
+		return nil
+	}
+	return k.asMember(ctx, func(n distroNode) error {
+		found, err := n.persistentRegistrations(ctx, suspects)
+		if err != nil {
+			return err
+		}
+		published := map[string][]naming.Key{}
+		for key, instances := range found {
+			for _, in := range instances {
+				id := persistentClientID(in.Addr())
+				published[id] = append(published[id], key)
+			}
+		}
+		for _, in := range suspects {
+			id := persistentClientID(in.Addr())
+			survey.published.Store(id, published[id])
+		}
+		return nil
+	})
+}
+
 // published returns the services of a persistent client, if the survey has found it.
 func (k *kindResolver) published(ctx context.Context, survey *clientSurvey, id string) ([]naming.Key, error) {
-	if !survey.ids[id] {
-		return nil, nil
-	}
 	if known, ok := survey.published.Load(id); ok {
 		return known.([]naming.Key), nil
+	}
+	if !survey.ids[id] {
+		return nil, nil
 	}
 	services, err := k.api.clients().published(ctx, id)
 	if err == nil {

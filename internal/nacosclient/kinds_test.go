@@ -1,6 +1,8 @@
 package nacosclient
 
 import (
+	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -166,6 +168,30 @@ func TestFrozenListsAreNotRebuilt(t *testing.T) {
 		}
 		if !nacos.confused.Load() {
 			t.Errorf("Nacos %s has rebuilt its lists", version)
+		}
+	}
+}
+
+// After a restart, the service itself can be ephemeral, and then a rebuild does not help.
+func TestKindsFromTheMemberPort(t *testing.T) {
+	nacos := &confusedNacos{version: "2.0.3"}
+	api := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		nacos.confused.Store(true)
+		nacos.serveHTTP(w, r)
+	}).SyncAPI(nacos.version)
+	in := func(service string) (c clientData) {
+		text := `{"namespaces": ["public"], "groupNames": ["g"], "serviceNames": ["` + service + `"], "instancePublishInfos": [{"ip": "127.0.0.1", "port": 80}]}`
+		if err := json.Unmarshal([]byte(text), &c); err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	node := &distro22{snapshot: []clientData{in("web")}, clients: map[string]clientData{"127.0.0.1:80#false": in("db")}}
+	api.kinds.asMember = func(_ context.Context, use func(distroNode) error) error { return use(distroNode{send: node.send}) }
+	for name, want := range map[string]int{"db": 1, "web": 0} {
+		s, err := api.Service(t.Context(), naming.Key{Namespace: "public", Group: "g", Name: name})
+		if err != nil || len(s.Instances) != want || len(s.Unverified) > 0 {
+			t.Errorf("%s: got %+v, %v; want %d persistent instances", name, s, err, want)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"nactor/internal/naming"
 )
@@ -20,6 +21,22 @@ type Registrations map[naming.Key][]*naming.Instance
 // DialMember is [Client.Dial] for the port on which the nodes replicate.
 func (c *Client) DialMember(ctx context.Context) (*Conn, error) {
 	return c.Dial(ctx, DialOptions{ClientVersion: "Nactor", asMember: true})
+}
+
+// memberDialTimeout is short, because a firewall may drop the connection.
+const memberDialTimeout = 3 * time.Second
+
+func (c *Client) asMember(ctx context.Context, use func(distroNode) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	giveUp := time.AfterFunc(memberDialTimeout, cancel)
+	conn, err := c.DialMember(ctx)
+	giveUp.Stop()
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	return use(distroNode{send: conn.Request})
 }
 
 // EphemeralRegistrations returns all ephemeral instances. It needs a connection from [Client.DialMember].

@@ -25,7 +25,7 @@ type Service struct {
 	Ephemeral int                // number of ephemeral instances
 	// KindsErr is why it is not known whether the ephemeral instances really are; see [kindResolver].
 	KindsErr error
-	// Unverified has the ephemeral instances if a frozen Nacos before 2.2 lists no others. They may all be persistent.
+	// Unverified has the ephemeral instances if a Nacos before 2.2 lists no others. They may all be persistent.
 	Unverified []*naming.Instance
 
 	ephemeral []*naming.Instance // as far as they were read

@@ -100,10 +100,13 @@ func mislabeled(unverified []*naming.Instance, view *naming.View) (persistent []
 	if len(persistentByPart(services.Applications(view))) == 0 {
 		return nil
 	}
+	anyIs := func(ephemeral bool) bool {
+		return slices.ContainsFunc(unverified, func(in *naming.Instance) bool { return view.FindClient(in.IP, in.Port, ephemeral) != nil })
+	}
+	if !anyIs(false) && anyIs(true) {
+		return nil // the 1.x logic allows both kinds, and labels them rightly
+	}
 	for _, in := range unverified {
-		if view.FindClient(in.IP, in.Port, false) == nil && view.FindClient(in.IP, in.Port, true) != nil {
-			return nil // the 1.x logic allows both kinds, and labels them rightly
-		}
 		in := *in
 		in.Ephemeral = false
 		persistent = append(persistent, &in)
