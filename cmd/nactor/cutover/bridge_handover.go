@@ -24,7 +24,7 @@ type BridgeHandover struct {
 	Local func(context.Context) (map[naming.Key][]*naming.Instance, error)
 	// Expires says that Nactor checks heartbeats, so an instance that is gone may only have moved.
 	Expires bool
-	// Registered returns what applications have registered in Java.
+	// Registered returns what applications have registered in Java, once all its nodes have it.
 	Registered func(context.Context) (nacosclient.Registered, error)
 
 	// Overrides returns Nactor's. CopyOverrides gives Java what Nactor lists now for some instances of one service.
@@ -100,7 +100,7 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	var failed error
 	repeating.Go(func() { failed = overrides.again(ctx, saved) })
 
-	h := handover{saved: saved, deregistrations: deregistrations, ports: ports}
+	h := handover{saved: saved, replicated: true, deregistrations: deregistrations, ports: ports}
 	h.registered = func(ctx context.Context) (nacosclient.Registered, error) {
 		all, err := b.Registered(ctx)
 		return overrides.withoutPending(all), err // a copy needs the instances that would end next

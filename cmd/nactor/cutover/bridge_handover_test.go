@@ -154,7 +154,7 @@ func TestBridgeHandover(t *testing.T) {
 	for name, c := range map[string]handOverCase{
 		"only what is accounted for ends": {
 			before: list(local(1), direct(2, "127.0.0.2"), online(3), online(4)), input: "\n" + deregistrations, arrived: first,
-			want: []string{"2 0s Nactor DELETE 2", "2 0s Nactor DELETE 3", "2 0s away", "2 2s Nactor DELETE 1"}, wantLeft: 1,
+			want: []string{"2 0s Nactor DELETE 2", "2 0s Nactor DELETE 3", "2 0s away", "2 1s Nactor DELETE 1"}, wantLeft: 1,
 		},
 		"a provider stops, a pod vanishes, and one was never reachable": {
 			before: list(local(1), local(2), local(9)), input: "\n",
@@ -167,7 +167,7 @@ func TestBridgeHandover(t *testing.T) {
 		},
 		"a batch outlasts one of its ports until its client arrives": {
 			before: batch, input: "\n", closed: map[string]error{"2": syscall.ECONNREFUSED}, arrived: first, arriveAt: 3,
-			want: []string{"2 0s away", "2 4s Nactor DELETE 1"},
+			want: []string{"2 0s away", "2 3s Nactor DELETE 1"},
 		},
 		"a batch ends with its last port": {
 			before: batch, input: "\n", closed: map[string]error{"1": os.ErrDeadlineExceeded, "2": syscall.ECONNREFUSED},
@@ -192,7 +192,7 @@ func TestBridgeHandover(t *testing.T) {
 		},
 		"a rejected change holds up no other service": {
 			before: list(local(1)), arrived: first, overrides: [2]map[int]string{nil, {foreignPort: "a"}}, input: "\n",
-			want: []string{"2 0s away", "2 2s Nactor DELETE 1", "2 30s warning"}, wantErr: true,
+			want: []string{"2 0s away", "2 1s Nactor DELETE 1", "2 30s warning"}, wantErr: true,
 		},
 		"nobody moves without an override": {before: list(local(rejectedPort)), overrides: [2]map[int]string{{rejectedPort: "a"}}, input: "\n", wantErr: true},
 		"1.x clients keep their state": { // this Java forgets an instance at once

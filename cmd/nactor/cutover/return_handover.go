@@ -25,6 +25,7 @@ const (
 type handover struct {
 	saved           map[naming.Key][]*naming.Instance                     // also those without a copy
 	registered      func(context.Context) (nacosclient.Registered, error) // by the other clients
+	replicated      bool                                                  // registered reports only what all of Java's nodes have
 	deregistrations func() []deregistration
 	ports           network.Ports // probed before the clients have left
 
@@ -83,6 +84,9 @@ func (h *handover) run(ctx context.Context) (unseen []string) {
 		if err == nil {
 			latest = now
 			h.record(now)
+		}
+		if h.replicated {
+			held = h.end(func(key naming.Key, in *naming.Instance) bool { return h.back[registrant{key, clientID(in)}] })
 		}
 		if count := latest.Count(); count > most || mayBeBusy {
 			quietSince, most = time.Now(), max(most, count)

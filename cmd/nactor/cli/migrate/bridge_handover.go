@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/signal"
 	"slices"
@@ -82,14 +83,17 @@ func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client, b
 	for _, node := range remote {
 		warn(node.WarmUp(ctx))
 	}
-	member, err := remote[0].DialMember(ctx)
-	if err == nil {
-		defer member.Close()
+	members := make([]*api.Conn, len(remote))
+	for i, node := range remote {
+		if members[i], err = node.DialMember(ctx); err != nil {
+			break // the port is closed, and each attempt may take long
+		}
+		defer members[i].Close()
 	}
 	left, err := cutover.BridgeHandover{
 		Local: func(ctx context.Context) (map[naming.Key][]*naming.Instance, error) { return ownInstances(ctx, local) },
 		Registered: func(ctx context.Context) (api.Registered, error) {
-			return registeredByApplications(ctx, remote, member, state.Version)
+			return registeredByApplications(ctx, remote, members, state.Version)
 		},
 		Overrides: func(ctx context.Context) (cutover.Overrides, error) { return readOverrides(ctx, local) },
 		CopyOverrides: func(ctx context.Context, list []cutover.InstanceKey) error {
@@ -209,9 +213,10 @@ func sendAway(ctx context.Context, local *admin.Client) error {
 	return err
 }
 
-// registeredByApplications leaves out the bridge's copies. member is a connection to port 9849, or nil. The
-// HTTP API exists only since Nacos 2.2, and does not show batches at first.
-func registeredByApplications(ctx context.Context, nodes []*admin.Client, member *api.Conn, version string) (api.Registered, error) {
+// registeredByApplications leaves out the bridge's copies, and what a node has yet to replicate: a copy may be the
+// only entry there. members has each node's connection to port 9849, or nil. The HTTP API exists only since
+// Nacos 2.2, and does not show batches at first.
+func registeredByApplications(ctx context.Context, nodes []*admin.Client, members []*api.Conn, version string) (api.Registered, error) {
 	applications := map[string]bool{}
 	for _, node := range nodes {
 		agents, _ := node.ConnectionAgents(ctx) // its clients count in a later round
@@ -220,10 +225,31 @@ func registeredByApplications(ctx context.Context, nodes []*admin.Client, member
 		}
 	}
 	selected := func(id string) bool { return applications[id] || api.SendsHeartbeats(id) }
-	if member != nil {
-		if all, err := member.Registered(selected); err == nil {
-			return all, nil
-		}
+	byNode, errs := make([]api.Registered, len(nodes)), make([]error, len(nodes))
+	var reads sync.WaitGroup
+	for i, node := range nodes {
+		reads.Go(func() {
+			if members[i] != nil {
+				byNode[i], errs[i] = members[i].Registered(selected)
+			}
+			if members[i] == nil || errs[i] != nil {
+				byNode[i], errs[i] = node.SyncAPI(version).Registered(ctx, selected)
+			}
+		})
 	}
-	return nodes[0].SyncAPI(version).Registered(ctx, selected)
+	reads.Wait()
+	if !slices.Contains(errs, nil) {
+		return nil, errs[0]
+	}
+	return onAll(slices.DeleteFunc(byNode, func(r api.Registered) bool { return r == nil })), nil // a node may be down
+}
+
+// onAll returns the registrations at the addresses that all nodes have.
+func onAll(byNode []api.Registered) api.Registered {
+	for key, addresses := range byNode[0] {
+		maps.DeleteFunc(addresses, func(addr naming.Addr, _ []string) bool {
+			return slices.ContainsFunc(byNode[1:], func(other api.Registered) bool { return len(other[key][addr]) == 0 })
+		})
+	}
+	return byNode[0]
 }

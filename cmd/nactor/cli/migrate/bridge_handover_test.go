@@ -8,6 +8,7 @@ import (
 
 	"nactor/cmd/nactor/cli"
 	"nactor/cmd/nactor/cutover"
+	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 )
 
@@ -26,7 +27,7 @@ func TestCopiesAreNotTakenForArrivedClients(t *testing.T) {
 	defer s.Close()
 	node := cli.NewAnonymousClient(s.URL)
 	defer node.Close()
-	got, err := registeredByApplications(t.Context(), []*admin.Client{node}, nil, "2.5.1")
+	got, err := registeredByApplications(t.Context(), []*admin.Client{node}, []*api.Conn{nil}, "2.5.1")
 	if err != nil || got.Count() != 2 {
 		t.Fatalf("got %v, %v; want the two applications", got, err)
 	}
@@ -36,6 +37,29 @@ func TestCopiesAreNotTakenForArrivedClients(t *testing.T) {
 				t.Errorf("got %v; want the two applications", got)
 			}
 		}
+	}
+}
+
+func TestClientArrivesOnceAllNodesHaveIt(t *testing.T) {
+	var nodes []*admin.Client
+	for _, clients := range []string{`["127.0.0.1:1#true", "127.0.0.1:2#true"]`, `["127.0.0.1:1#true"]`, ""} {
+		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			switch id := r.FormValue("clientId"); {
+			case clients == "":
+				http.NotFound(w, r)
+			case id == "":
+				fmt.Fprintf(w, `{"code":0,"data":%s}`, clients)
+			default:
+				fmt.Fprintf(w, `{"code":0,"data":[{"serviceName":"s","registeredInstance":{"ip":"127.0.0.1","port":%c}}]}`, id[len("127.0.0.1:")])
+			}
+		}))
+		t.Cleanup(s.Close)
+		node := cli.NewAnonymousClient(s.URL)
+		t.Cleanup(node.Close)
+		nodes = append(nodes, node)
+	}
+	if got, err := registeredByApplications(t.Context(), nodes, make([]*api.Conn, len(nodes)), "2.5.1"); err != nil || got.Count() != 1 {
+		t.Errorf("got %v, %v; want the one that both working nodes have", got, err)
 	}
 }
 
