@@ -412,9 +412,9 @@ refreshed() (
 # shellcheck disable=SC2317,SC2030,SC2031,SC2034
 scene_old_versions() (
     borrow curl_config on_each_nacos from_each_nacos switch_requests is_frozen prepare_move retry_move
-    eval "$(grep -E '^(HOLD|FREEZE)=' "$root/deploy/kubernetes/replace-nacos.sh")"
+    eval "nacos=a; $(grep -E '^(HOLD|FREEZE)=' "$root/deploy/kubernetes/replace-nacos.sh")"
     token=secret curl_config <<<'{"path": "/v1/ns/service"}' | grep -c '^header "Authorization: Bearer secret"$' >/dev/null
-    tmp=requests nacos=nacos
+    tmp=requests status=0
     for stub in to_ips fetch; do eval "$stub() { cat; }"; done
     ready_pods() { echo 127.0.0.1; }
     clients() { :; }
