@@ -84,11 +84,15 @@ func handOver(cmd *cobra.Command, local *admin.Client, remote []*admin.Client, b
 		warn(node.WarmUp(ctx))
 	}
 	members := make([]*api.Conn, len(remote))
+	var dials sync.WaitGroup
 	for i, node := range remote {
-		if members[i], err = node.DialMember(ctx); err != nil {
-			break // the port is closed, and each attempt may take long
+		dials.Go(func() { members[i], _ = node.DialMember(ctx) }) // the port may be closed
+	}
+	dials.Wait()
+	for _, member := range members {
+		if member != nil {
+			defer member.Close()
 		}
-		defer members[i].Close()
 	}
 	left, err := cutover.BridgeHandover{
 		Local: func(ctx context.Context) (map[naming.Key][]*naming.Instance, error) { return ownInstances(ctx, local) },
@@ -241,7 +245,10 @@ func registeredByApplications(ctx context.Context, nodes []*admin.Client, member
 	if !slices.Contains(errs, nil) {
 		return nil, errs[0]
 	}
-	return onAll(slices.DeleteFunc(byNode, func(r api.Registered) bool { return r == nil })), nil // a node may be down
+	if byNode = slices.DeleteFunc(byNode, func(r api.Registered) bool { return r == nil }); len(byNode) < len(nodes) {
+		_ = wake.Sleep(ctx, time.Second) // the others are down, or get Nacos's usual time to replicate
+	}
+	return onAll(byNode), nil
 }
 
 // onAll returns the registrations at the addresses that all nodes have.
