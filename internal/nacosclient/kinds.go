@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/naming"
+	"nactor/internal/sys/wake"
 )
 
 // kindResolver finds the persistent instances that Nacos 2 and 3 list as ephemeral. Safe for
@@ -179,7 +180,7 @@ func (k *kindResolver) correct(ctx context.Context, s *Service, survey *clientSu
 	}
 	s.ephemeral, s.Ephemeral = ephemeral, len(ephemeral)
 	if len(s.Instances)+len(survey.ephemeral[s.Key]) == 0 && (survey.rebuilt || survey.frozen) {
-		s.Unverified = ephemeral
+		s.Unverified, s.Frozen = ephemeral, survey.frozen
 	}
 	s.sort()
 	return nil
@@ -197,7 +198,7 @@ func (k *kindResolver) querySuspects(ctx context.Context, s *Service, survey *cl
 	if len(suspects) == 0 {
 		return nil
 	}
-	return k.asMember(ctx, func(n distroNode) error {
+	query := func(n distroNode) error {
 		found, err := n.persistentRegistrations(ctx, suspects)
 		if err != nil {
 			return err
@@ -214,7 +215,10 @@ func (k *kindResolver) querySuspects(ctx context.Context, s *Service, survey *cl
 			survey.published.Store(id, published[id])
 		}
 		return nil
-	})
+	}
+	retries, cancel := context.WithTimeout(ctx, 3*memberDialTimeout) // the port was open a moment ago
+	defer cancel()
+	return wake.Retry(retries, time.Second, func() error { return k.asMember(ctx, query) })
 }
 
 // published returns the services of a persistent client, if the survey has found it.

@@ -27,6 +27,7 @@ type Service struct {
 	KindsErr error
 	// Unverified has the ephemeral instances if a Nacos before 2.2 lists no others. They may all be persistent.
 	Unverified []*naming.Instance
+	Frozen     bool // so a later read will not tell either
 
 	ephemeral []*naming.Instance // as far as they were read
 }

@@ -91,12 +91,12 @@ func (c *comparer) remoteInstances(ctx context.Context, key naming.Key) (map[str
 	if service == nil {
 		return nil, err
 	}
-	return persistentByPart(slices.Concat(service.Instances, mislabeled(service.Unverified, c.cfg.Views.View(key)))), nil
+	return persistentByPart(slices.Concat(service.Instances, mislabeled(service.Unverified, service.Frozen, c.cfg.Views.View(key)))), nil
 }
 
 // mislabeled returns a service's unverified instances as persistent if that is their kind here. Otherwise
-// they would count as deregistered. view may be nil.
-func mislabeled(unverified []*naming.Instance, view *naming.View) (persistent []*naming.Instance) {
+// they would count as deregistered. New ones wait for a later read, unless the remote is frozen. view may be nil.
+func mislabeled(unverified []*naming.Instance, frozen bool, view *naming.View) (persistent []*naming.Instance) {
 	if len(persistentByPart(services.Applications(view))) == 0 {
 		return nil
 	}
@@ -107,9 +107,11 @@ func mislabeled(unverified []*naming.Instance, view *naming.View) (persistent []
 		return nil // the 1.x logic allows both kinds, and labels them rightly
 	}
 	for _, in := range unverified {
-		in := *in
-		in.Ephemeral = false
-		persistent = append(persistent, &in)
+		if frozen || view.FindClient(in.IP, in.Port, false) != nil {
+			in := *in
+			in.Ephemeral = false
+			persistent = append(persistent, &in)
+		}
 	}
 	return persistent
 }

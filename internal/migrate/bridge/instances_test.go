@@ -12,18 +12,20 @@ func TestMislabeled(t *testing.T) {
 	}
 	for name, tt := range map[string]struct {
 		local []*naming.Instance
-		want  int
+		want  [2]int // before and in a freeze
 	}{
-		"it is persistent here":        {[]*naming.Instance{at(1, false)}, 2},
-		"the new one is mirrored":      {[]*naming.Instance{at(1, false), at(3, true)}, 2},
-		"it replaces a persistent one": {[]*naming.Instance{at(2, false)}, 2},
-		"it is ephemeral here":         {[]*naming.Instance{at(1, true), at(2, false)}, 0},
-		"the service is new":           {nil, 0},
+		"it is persistent here":        {[]*naming.Instance{at(1, false)}, [2]int{1, 2}},
+		"the new one is mirrored":      {[]*naming.Instance{at(1, false), at(3, true)}, [2]int{1, 2}},
+		"it replaces a persistent one": {[]*naming.Instance{at(2, false)}, [2]int{0, 2}},
+		"it is ephemeral here":         {[]*naming.Instance{at(1, true), at(2, false)}, [2]int{}},
+		"the service is new":           {nil, [2]int{}},
 	} {
 		view := &naming.View{}
 		view.SetInstances(tt.local)
-		if got := persistentByPart(mislabeled([]*naming.Instance{at(1, true), at(3, true)}, view)); len(got) != tt.want {
-			t.Errorf("%s: got %v, want %d persistent instances", name, got, tt.want)
+		for i, frozen := range []bool{false, true} {
+			if got := persistentByPart(mislabeled([]*naming.Instance{at(1, true), at(3, true)}, frozen, view)); len(got) != tt.want[i] {
+				t.Errorf("%s, frozen %t: got %v, want %d persistent instances", name, frozen, got, tt.want[i])
+			}
 		}
 	}
 }
