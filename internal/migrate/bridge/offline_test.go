@@ -14,29 +14,32 @@ import (
 	"nactor/internal/sys/wake"
 )
 
-type noViews struct{ naming.Reader }
-
-func (noViews) View(naming.Key) *naming.View { return nil }
+// serveRemote returns the client of a Nacos 2.2.3 that responds with handler.
+func serveRemote(t *testing.T, handler http.HandlerFunc) *nacos.Server {
+	t.Helper()
+	remote := httptest.NewServer(handler)
+	t.Cleanup(remote.Close)
+	server, err := nacos.New(nacos.Options{URL: remote.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(server.Close)
+	server.API = server.SyncAPI("2.2.3")
+	return server
+}
 
 func TestLookUpOutlastsAFailure(t *testing.T) {
 	t.Parallel()
 	var failed atomic.Bool
-	remote := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	server := serveRemote(t, func(w http.ResponseWriter, _ *http.Request) {
 		if !failed.Swap(true) {
 			w.WriteHeader(http.StatusInternalServerError)
 			return
 		}
 		w.Write([]byte(`{"count": 1, "list": [{"ip": "127.0.0.1", "port": 80, "clusterName": "DEFAULT", "enabled": false, "ephemeral": true}]}`))
-	}))
-	defer remote.Close()
-	server, err := nacos.New(nacos.Options{URL: remote.URL})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	server.API = server.SyncAPI("2.2.3")
+	})
 	s := &session{
-		cfg:    Config{Views: noViews{}, Logger: slog.New(slog.DiscardHandler)},
+		cfg:    Config{Views: oneView{}, Logger: slog.New(slog.DiscardHandler)},
 		server: server, recordSem: make(chan struct{}, 1), pending: map[naming.Key]*serviceUpdate{}, wake: wake.New(),
 	}
 	key := naming.Key{Namespace: "public", Group: "G", Name: "shop"}
@@ -47,20 +50,13 @@ func TestLookUpOutlastsAFailure(t *testing.T) {
 }
 
 func TestPushDoesNotWaitForARemoteThatHoldsWrites(t *testing.T) {
-	remote := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := serveRemote(t, func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut {
 			w.WriteHeader(http.StatusContinue)
 			return
 		}
 		w.Write([]byte(`{}`))
-	}))
-	defer remote.Close()
-	server, err := nacos.New(nacos.Options{URL: remote.URL})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	server.API = server.SyncAPI("2.2.3")
+	})
 	f := offlineSync{session: &session{server: server}}
 	in := &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Ephemeral: true}
 	key := naming.Key{Namespace: "public", Group: "G", Name: "shop"}

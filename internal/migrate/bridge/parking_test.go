@@ -3,7 +3,6 @@ package bridge
 import (
 	"context"
 	"net/http"
-	"net/http/httptest"
 	"testing"
 
 	"nactor/internal/migrate/bridge/nacos"
@@ -21,19 +20,12 @@ func TestParkedCopyEndsWithItsInstance(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	requests := make(chan string, 3)
-	remote := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+	server := serveRemote(t, func(_ http.ResponseWriter, r *http.Request) {
 		requests <- r.Method + " " + r.FormValue("port")
 		if r.FormValue("port") == "2" {
 			cancel()
 		}
-	}))
-	defer remote.Close()
-	server, err := nacos.New(nacos.Options{URL: remote.URL})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer server.Close()
-	server.API = server.SyncAPI("2.2.3")
+	})
 	stays := &naming.Instance{IP: "127.0.0.1", Port: 1, Cluster: "C", Ephemeral: true}
 	ended := &naming.Instance{IP: "127.0.0.1", Port: 2, Cluster: "C", Ephemeral: true}
 	s := &session{server: server, cfg: Config{Views: oneView{view: &naming.View{Instances: []*naming.Instance{stays}}}}}
