@@ -602,12 +602,13 @@ runs_2x_logic() { [ "$(saved .upgraded)" = all ] || [ "$(saved .upgraded)" = "$(
 # has the services with ephemeral instances.
 empty_nacos() {
     local hosts log give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
-    log=$(start_follow_log) || die "cannot follow Nacos's log. Repair that, and run this command again. $log"
     if ! prepare_move 2>/dev/null; then
         point nactor "$name" # applications are better off there
         await 60 "Nacos to respond$give_up" prepare_move
         hosts=$(ready_pods "$nacos" | to_ips)
     fi
+    # It reads the clients after the mark, so that the log has every later disconnect.
+    log=$(start_follow_log) || die "cannot follow Nacos's log. Repair that, and run this command again. $log"
     send_log "$log"
     say "moving the clients"
     set_selectors nactor "$name"

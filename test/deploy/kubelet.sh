@@ -390,13 +390,17 @@ scene_compare() {
     rejects 'different service settings' settings '{"protectThreshold": 0.1, "metadata": {"a": "b"}}'
 }
 
-# The log goes through the script if Nacos's pods cannot connect to Nactor's.
-# shellcheck disable=SC2317,SC2034
+# The log goes through the script if Nacos's pods cannot connect to Nactor's. It includes a disconnect while follow-log starts.
+# shellcheck disable=SC2317,SC2030,SC2034
 scene_log() (
-    borrow to_ips send_log whole_lines
-    NAMING_LOG=naming.log via=nactor-0
-    logged_removal a >naming.log
-    echo 1 >naming.log.mark
+    borrow to_ips mark_log send_log whole_lines prepare_move empty_nacos
+    eval 'NAMING_LOG=naming.log via=nactor-0 namespace=default name=nactor nacos=nacos tmp=requests HOLD=hold FREEZE=freeze'
+    disconnect='INFO Client connection 1600000000000_127.0.0.1_40000 disconnect, remove instances and subscribers'
+    logged_removal earlier >naming.log
+    for stub in ready_pods from_each_nacos switch_requests clients say set_selectors await await_copied; do eval "$stub() { :; }"; done
+    is_frozen() { false; }
+    start_follow_log() { echo "$disconnect" >>naming.log && echo :18848/secret; }
+    start_move() { logged_removal a >>naming.log; }
     in_nacos_pods() { sh -c "$1" | "${@:2}"; }
     kube() { if [ "$1" = get ]; then echo '{"status": {"podIP": "127.0.0.2"}}'; else "${@:7}"; fi; }
     python3 -uc 'import socket
@@ -405,9 +409,10 @@ print("listening")
 for line in server.accept()[0].makefile(): print(line, end="")' >received.out 2>&1 &
     receiver=$!
     eventually grep -q listening received.out
-    send_log :18848/secret
+    empty_nacos ''
     eventually grep -qF "$(logged_removal a)" received.out
     kill "$receiver"
+    [ "$(grep ^INFO received.out)" = "$disconnect"$'\n'"$(logged_removal a)" ]
 )
 
 # refreshed VERSION prints the services whose frozen lists the switch updates.
