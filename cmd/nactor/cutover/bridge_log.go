@@ -140,10 +140,12 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 func endedWith(r registrant, gone map[registrant]bool, closed map[string]bool, registered, listed nacosclient.Registered) (ended []naming.Addr) {
 	service, known := registered[r.service], false
 	for addr, clients := range service {
-		if slices.Contains(clients, r.client) {
-			if known = true; addr != (naming.Addr{}) {
-				ended = append(ended, addr)
-			}
+		if !slices.Contains(clients, r.client) {
+			continue
+		}
+		known = true
+		if addr != (naming.Addr{}) {
+			ended = append(ended, addr)
 		}
 	}
 	if ended == nil {
