@@ -46,7 +46,7 @@ type Config struct {
 	JavaMayServe func() bool
 
 	// Packet appends the JSON of a push packet to dst. The packet has the state of a service,
-	// filtered by the subscriber's clusters, and ref as its lastRefTime.
+	// filtered by the subscriber's clusters, with now as that state's lastRefTime and ref as the packet's.
 	Packet func(dst []byte, v *naming.View, clusters string, cacheMillis int64, now time.Time, ref int64) []byte
 }
 

@@ -23,7 +23,8 @@ const (
 )
 
 // joinBean makes a node load the persistent services from its raft group. Otherwise it serves
-// those in its files, and misses every change between Nactor's stop and its own start.
+// those in its files, and misses every change between Nactor's stop and its own start. It also restores
+// the config files that a node with embedded storage deletes at its start.
 //
 //go:embed nactor-join.xml
 var joinBean []byte

@@ -34,17 +34,21 @@
   </bean>
 
   <!--
-    With embedded storage, the replay of the raft log writes the configs' files, and the first dump deletes them. It does not
-    write them again, because it knows their checksums, and the node responds with 404. This forgets those, and repeats the dump.
+    With embedded storage, the replay of the raft log writes the configs' files, and the first dump deletes them. Before 1.4.4, it does
+    not write them again, because it knows their checksums, and the node responds with 404. This forgets those, and repeats the dump.
+    Reads fail during an election, so it retries. The future catches the exception; that of the last attempt ends the start.
   -->
   <bean id="nactorConfigs" class="java.util.concurrent.atomic.AtomicBoolean" depends-on="nactorJoin">
     <constructor-arg type="boolean" value="#{
-      containsObject('embeddedDumpService') and @serverMemberManager.self.extendInfo['version'].startsWith('1.4.')
+      containsObject('embeddedDumpService') and @serverMemberManager.self.extendInfo['version'] matches '1[.]4[.][0-3]([^0-9].*)?'
       and (#dump = @embeddedDumpService) != null
       and {T(com.alibaba.nacos.config.server.service.ConfigCacheService).getDeclaredField('CACHE')}.![{setAccessible(true), get(null).clear()}] != null
-      and {new com.alibaba.nacos.config.server.service.dump.processor.DumpAllProcessor(#dump).process(null),
-        new com.alibaba.nacos.config.server.service.dump.processor.DumpAllBetaProcessor(#dump).process(null),
-        new com.alibaba.nacos.config.server.service.dump.processor.DumpAllTagProcessor(#dump).process(null)} != null
+      and {new com.alibaba.nacos.config.server.service.dump.processor.DumpAllProcessor(#dump),
+        new com.alibaba.nacos.config.server.service.dump.processor.DumpAllBetaProcessor(#dump),
+        new com.alibaba.nacos.config.server.service.dump.processor.DumpAllTagProcessor(#dump)}.![{#processor = #this,
+          #task = T(java.beans.EventHandler).create(T(Runnable), new java.beans.Statement(#processor, 'process', new Object[1]), 'execute'),
+          new int[120].^[!T(java.util.concurrent.CompletableFuture).runAsync(#task, new org.springframework.core.task.SyncTaskExecutor()).completedExceptionally
+            or T(Thread).sleep(500L) != null] != null or #processor.process(null)}] != null
     }"/>
   </bean>
 </beans>
