@@ -96,6 +96,7 @@ type trackingListener struct {
 	net.Listener
 	memory     *admission.Controller
 	limits     func() *Limits
+	rank       func() (rank, n int)
 	maxMessage int      // in bytes
 	open       sync.Map // keyed by *transport
 	accepted   int
@@ -127,12 +128,21 @@ func (l *trackingListener) Accept() (net.Conn, error) {
 func (l *trackingListener) track(conn net.Conn, remote netip.AddrPort, holding *admission.Holding) *transport {
 	t := &transport{
 		Conn: socket.Direct(conn), listener: l, inbound: inboundTracker{memory: l.memory, maxMessage: l.maxMessage},
-		id:     fmt.Sprintf("%d_%s_%d", time.Now().UnixMilli(), remote.Addr(), remote.Port()),
+		id:     l.newID(remote),
 		remote: remote, remoteIP: remote.Addr().String(), registered: make(chan struct{}), holding: holding,
 	}
 	t.touch()
 	l.open.Store(t, nil)
 	return t
+}
+
+// newID returns a connection ID that is unique in the cluster. A load balancer can connect to two nodes
+// at once from the same port, so each of n nodes uses only every nth millisecond.
+func (l *trackingListener) newID(remote netip.AddrPort) string {
+	rank, n := l.rank()
+	ms := time.Now().UnixMilli()
+	ms -= (ms - int64(rank)) % int64(n)
+	return fmt.Sprintf("%d_%s_%d", ms, remote.Addr(), remote.Port())
 }
 
 // closeStalled closes connections whose incomplete messages are making no progress.

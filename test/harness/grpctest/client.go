@@ -44,6 +44,11 @@ func ConnectFrom(ctx context.Context, source netip.Addr, addr string, onPush fun
 	if source.IsValid() {
 		dialer.LocalAddr = &net.TCPAddr{IP: source.AsSlice()}
 	}
+	return ConnectWith(ctx, &dialer, addr, onPush)
+}
+
+// ConnectWith is [Connect] with a dialer.
+func ConnectWith(ctx context.Context, dialer *net.Dialer, addr string, onPush func(serviceInfo []byte)) (*Client, error) {
 	c := &Client{onPush: onPush}
 	conn, err := grpc.NewClient("passthrough:///"+addr,
 		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDisableServiceConfig(), grpc.WithDisableRetry(),
