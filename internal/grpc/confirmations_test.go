@@ -73,7 +73,11 @@ func TestRedirectedJavaClientGetsNoConfirmation(t *testing.T) {
 
 func TestConfirmationsAreRevokedBeforeAReconnect(t *testing.T) {
 	redirect := func(r *rig, _ *peer) { r.server.Shrink(0, "") }
-	stop := func(r *rig, _ *peer) { go r.server.Shutdown(r.t.Context()) }
+	stop := func(r *rig, _ *peer) {
+		stopped := make(chan error)
+		go func() { stopped <- r.server.Shutdown(r.t.Context()) }()
+		r.t.Cleanup(func() { <-stopped }) // the rig's own Shutdown would return at once
+	}
 	for name, tt := range map[string]struct {
 		standalone bool
 		cause      func(*rig, *peer)
