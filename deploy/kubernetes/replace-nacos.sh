@@ -517,8 +517,7 @@ prepare_move() {
     if is_frozen; then hold=$FREEZE; fi # by an earlier run, which a batch of hidden switches would undo
     { switch_requests "$hold" <<<"$switches" | jq -c '.step = "hold"' &&
         switch_requests "$FREEZE" <<<"$switches" | jq -c '.step = "freeze"' &&
-        clients | jq -c '.step = "move"'; } >"$tmp" || return
-    [ "$hold" = "$FREEZE" ] || mark_log # else that run has marked it
+        clients | jq -c '.step = "move"'; } >"$tmp"
 }
 is_frozen() {
     echo '{"path": "/v1/ns/operator/switches", "query": {"frozen": ""}, "timeout": 5}' | on_each_nacos | request |
@@ -548,11 +547,17 @@ in_nacos_pods() {
 
 # A frozen list keeps an instance that deregisters, and only Nacos's log shows that.
 NAMING_LOG=/home/nacos/logs/naming-server.log
-mark_log() { in_nacos_pods "wc -c <$NAMING_LOG >$NAMING_LOG.mark" cat; }
+mark_log() { in_nacos_pods "wc -c <$NAMING_LOG >$NAMING_LOG.mark; : >$NAMING_LOG.kept" cat; }
+
+# advance_mark skips the lines so far, except for the disconnects.
+advance_mark() {
+    in_nacos_pods "from=\$(cat $NAMING_LOG.mark); wc -c <$NAMING_LOG >$NAMING_LOG.mark
+        tail -c +\$from $NAMING_LOG | grep 'Client connection .* disconnect' >$NAMING_LOG.kept" cat
+}
 
 # send_log :PORT/PATH sends it from the mark on to a command in Nactor's pod. Nacos's pods do that alone, if they may connect.
 send_log() {
-    local follow="timeout 300 tail -c +\$(cat $NAMING_LOG.mark) -F $NAMING_LOG" curl='curl -gs --noproxy "*" -H Expect:' url
+    local follow="{ cat $NAMING_LOG.kept; timeout 300 tail -c +\$(cat $NAMING_LOG.mark) -F $NAMING_LOG; }" curl='curl -gs --noproxy "*" -H Expect:' url
     url=http://$(kube get pod "$via" -o json | to_ips)$1
     if [ -z "$(in_nacos_pods "$curl -m 2 -fd '' '$url' || echo blocked" cat)" ]; then
         in_nacos_pods "($follow | $curl -T - '$url') </dev/null >/dev/null 2>&1 &" cat
@@ -607,8 +612,11 @@ empty_nacos() {
         await 60 "Nacos to respond$give_up" prepare_move
         hosts=$(ready_pods "$nacos" | to_ips)
     fi
-    # It reads the clients after the mark, so that the log has every later disconnect.
+    # follow-log needs every disconnect of the clients that it reads. It must get no earlier deregistration:
+    # that instance may not be in its lists, and it would end another one at the same IP address.
+    mark_log
     log=$(start_follow_log) || die "cannot follow Nacos's log. Repair that, and run this command again. $log"
+    advance_mark
     send_log "$log"
     say "moving the clients"
     set_selectors nactor "$name"

@@ -390,16 +390,16 @@ scene_compare() {
     rejects 'different service settings' settings '{"protectThreshold": 0.1, "metadata": {"a": "b"}}'
 }
 
-# The log goes through the script if Nacos's pods cannot connect to Nactor's. It includes a disconnect while follow-log starts.
+# The log goes through the script if Nacos's pods cannot connect to Nactor's. Of the lines while follow-log starts, it has only disconnects.
 # shellcheck disable=SC2317,SC2030,SC2034
 scene_log() (
-    borrow to_ips mark_log send_log whole_lines prepare_move empty_nacos
+    borrow to_ips mark_log advance_mark send_log whole_lines prepare_move empty_nacos
     eval 'NAMING_LOG=naming.log via=nactor-0 namespace=default name=nactor nacos=nacos tmp=requests HOLD=hold FREEZE=freeze'
     disconnect='INFO Client connection 1600000000000_127.0.0.1_40000 disconnect, remove instances and subscribers'
     logged_removal earlier >naming.log
     for stub in ready_pods from_each_nacos switch_requests clients say set_selectors await await_copied; do eval "$stub() { :; }"; done
     is_frozen() { false; }
-    start_follow_log() { echo "$disconnect" >>naming.log && echo :18848/secret; }
+    start_follow_log() { { echo "$disconnect" && logged_removal meanwhile; } >>naming.log && echo :18848/secret; }
     start_move() { logged_removal a >>naming.log; }
     in_nacos_pods() { sh -c "$1" | "${@:2}"; }
     kube() { if [ "$1" = get ]; then echo '{"status": {"podIP": "127.0.0.2"}}'; else "${@:7}"; fi; }
@@ -441,9 +441,8 @@ scene_old_versions() (
     clients() { :; }
     saved() { echo 2.1.2; }
     request() { jq -c --argjson status "$status" '{$status, body: {pushEnabled: true}}'; }
-    mark_log() { echo marked; }
     start_move() { jq 'select(.step == "hold").query.value.pushEnabled' requests; }
-    [ "$(status=200 retry_move)" = $'marked\nnull' ]
+    [ "$(status=200 retry_move)" = null ]
     [ "$(status=423 retry_move)" = false ] # a rerun keeps the lists frozen
     [ "$(refreshed 2.1.1)" = 'g@@db g@@new' ]
     [ "$(refreshed 2.0.3)" = g@@db ]

@@ -87,7 +87,7 @@ const (
 
 // FollowLog passes on what 2.x clients deregister at a Nacos whose lists are frozen, until ctx is done. The log
 // names only the client. If registered, which is from Nacos and may be nil, does not have that, its IP address must
-// be that of exactly one of the service's listed instances.
+// be that of exactly one of the service's listed instances. So the log must have no deregistration from before listed was read.
 func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosclient.Registered,
 	deregister func(context.Context, naming.Key, *naming.Instance) error, warn func(error),
 ) {
@@ -154,7 +154,8 @@ func endedWith(r registrant, gone map[registrant]bool, closed map[string]bool, r
 				ended = append(ended, addr)
 			}
 		}
-		if len(ended) > 1 {
+		// A 1.x client may have moved already, and is in neither the log nor registered.
+		if len(ended) != 1 || slices.ContainsFunc(listed[r.service][ended[0]], nacosclient.SendsHeartbeats) {
 			return nil
 		}
 	}

@@ -45,10 +45,11 @@ func TestLogServerPassesOnLinesWhileTheRequestLasts(t *testing.T) {
 func TestFollowLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		listed := nacosclient.Registered{}
-		for _, name := range []string{"ended", "updated", "twice", "foreign", "heartbeats", "repeated", "reconnected", "neighbor"} {
+		for _, name := range []string{"ended", "updated", "twice", "foreign", "heartbeats", "repeated", "reconnected", "neighbor", "moved"} {
 			listed[naming.Key{Namespace: "public", Group: "g", Name: name}] = map[naming.Addr][]string{{IP: "127.0.0.1", Port: 80}: nil, {IP: "127.0.0.2", Port: 81}: nil}
 		}
 		listed[naming.Key{Namespace: "public", Group: "g", Name: "twice"}][naming.Addr{IP: "127.0.0.1", Port: 82}] = nil
+		listed[naming.Key{Namespace: "public", Group: "g", Name: "moved"}][naming.Addr{IP: "127.0.0.1", Port: 80}] = []string{"127.0.0.1:80#true"}
 		const client, behindNAT = "1700000000000_127.0.0.1_50000", "1700000000000_127.0.0.4_50000"
 		const closed = "1600000000000_127.0.0.1_40000"
 		registered := nacosclient.Registered{{Namespace: "public", Group: "g", Name: "foreign"}: {
@@ -70,6 +71,7 @@ func TestFollowLog(t *testing.T) {
 				{"remove", "foreign", client}, {"remove", "foreign", behindNAT}, {"remove", "foreign", client},
 				{"remove", "repeated", client}, {"change", "reconnected", client}, {"remove", "reconnected", client}, {"remove", "repeated", client},
 				{"change", "ended", client}, {"remove", "ended", client}, {"change", "neighbor", client}, {"remove", "neighbor", client},
+				{"remove", "moved", client},
 			} {
 				log <- fmt.Sprintf("INFO Client %s for service Service{namespace='public', group='g', name='%s', ephemeral=true, revision=3}, %s\n", e...)
 				time.Sleep(updateTime * 2 / 3)
