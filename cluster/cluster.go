@@ -201,14 +201,6 @@ func (c *Cluster) System() *actor.ActorSystem { return c.pa.ActorSystem }
 // Membership returns the membership, or nil in standalone mode and before this node has joined.
 func (c *Cluster) Membership() *Membership { return c.membership.Load() }
 
-// Rank returns this node's [Members.Rank]. Without a membership, it is the only one.
-func (c *Cluster) Rank() (rank, n int) {
-	if m := c.Membership(); m != nil {
-		return m.Members().Rank(c.self)
-	}
-	return 0, 1
-}
-
 // Activate returns the PID of a grain that this node owns, activating the grain if necessary. It
 // returns nil if another node owns it.
 func (c *Cluster) Activate(kind, identity string) *actor.PID { return c.pa.Get(identity, kind) }

@@ -299,18 +299,6 @@ func (m *Member) Present() bool {
 // All returns every known node. Do not modify.
 func (ms *Members) All() []*Member { return ms.list }
 
-// Rank returns the position of a node among the n that are present. Nodes that agree on who is present have different ones.
-func (ms *Members) Rank(id string) (rank, n int) {
-	for _, m := range ms.list {
-		if m.ID == id {
-			rank = n
-		} else if m.Present() {
-			n++
-		}
-	}
-	return rank, n + 1
-}
-
 // Find returns the node with an id, or nil.
 func (ms *Members) Find(id string) *Member { return ms.byID[id] }
 

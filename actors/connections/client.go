@@ -147,7 +147,7 @@ func (c *client) publish(m *publish) {
 
 // plan begins the reconciliation that brings a service to the desired state.
 func (c *client) plan(key naming.Key, p *publication) *reconciliation {
-	if r, ended := c.cfg.Views.Withdrawal(key, c.info.ID); ended && len(p.desired) > 0 && r.Version.Compare(p.version) > 0 {
+	if r, ended := c.cfg.Views.Withdrawal(key, c.identity); ended && len(p.desired) > 0 && r.Version.Compare(p.version) > 0 {
 		p.version = r.Version
 	}
 	// Only a request gets a new version. A repair or a close must not outrank what the client has
@@ -216,14 +216,6 @@ func (c *client) advance(key naming.Key, p *publication) {
 	delete(c.pubs, key)
 }
 
-// listed returns this connection's publication in the local replica, or nil.
-func (c *client) listed(key naming.Key) *naming.Publication {
-	if v := c.cfg.Views.View(key); v != nil {
-		return v.Publications.Find(c.info.ID)
-	}
-	return nil
-}
-
 // inSync reports whether the registry has the desired state. It may have lost it if the node that
 // had it died, this node was paused, or an operator removed the service.
 func (c *client) inSync(key naming.Key, p *publication) bool {
@@ -258,7 +250,7 @@ const maxIdle = 20 * time.Second
 // silent for long, or ever since its publication was ended.
 func (c *client) mayBeGone(key naming.Key) bool {
 	limit := maxIdle
-	if r, ended := c.cfg.Views.Withdrawal(key, c.info.ID); ended {
+	if r, ended := c.cfg.Views.Withdrawal(key, c.identity); ended {
 		limit = min(limit, c.cfg.Clock.Now().Since(r.RemovedAt))
 	}
 	return c.info.Idle != nil && c.info.Idle() >= limit

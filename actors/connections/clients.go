@@ -230,6 +230,17 @@ func (c *connection) Withdraw(ctx context.Context, key naming.Key, named *naming
 	return c.request(ctx, key, nil, named)
 }
 
+// Publishes implements [naming.Connection].
+func (c *connection) Publishes(key naming.Key) bool { return c.listed(key) != nil }
+
+// listed returns this connection's publication in the local replica, or nil.
+func (c *connection) listed(key naming.Key) *naming.Publication {
+	if v := c.clients.cfg.Views.View(key); v != nil {
+		return v.Publications.Find(c.identity)
+	}
+	return nil
+}
+
 // Subscribe implements [naming.Connection].
 func (c *connection) Subscribe(key naming.Key, clusters string) {
 	c.mu.Lock()

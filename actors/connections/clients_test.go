@@ -120,7 +120,7 @@ func (n node) limit(instances int) {
 // end withdraws a connection's publication behind its back.
 func (n node) end(t *testing.T, connection string) {
 	t.Helper()
-	withdrawal := n.Views.View(key(1)).Publications.Find(connection).Withdrawal()
+	withdrawal := n.Views.View(key(1)).Publications.Find(&naming.Client{ID: connection, Node: n.Table.Process()}).Withdrawal()
 	if _, err := n.Do(t.Context(), key(1), naming.Publish{Publication: withdrawal}); err != nil {
 		t.Fatal(err)
 	}
@@ -196,6 +196,20 @@ func TestConnection(t *testing.T) {
 			publish(t, first, 2)
 			if in := n.listed(1); in == nil || in.Client.ID != "c2" {
 				t.Errorf("listed %+v after the first connection withdrew it", in)
+			}
+		},
+		"a connection to another node can have the same ID": func(t *testing.T, n node) {
+			other := naming.NewPublication(&naming.Client{ID: "c1", Node: "b1"}, n.NewVersion(), []*naming.Instance{instance(2)})
+			if _, err := n.Do(t.Context(), key(1), naming.Publish{Publication: other}); err != nil {
+				t.Fatal(err)
+			}
+			conn := n.connect("c1")
+			if publish(t, conn, 1); n.listed(1) == nil || n.listed(2) == nil {
+				t.Errorf("listed %+v and %+v", n.listed(1), n.listed(2))
+			}
+			conn.Detach()
+			if time.Sleep(time.Minute); n.listed(1) != nil || n.listed(2) == nil {
+				t.Errorf("listed %+v and %+v after the first has closed", n.listed(1), n.listed(2))
 			}
 		},
 		"a rejected publication leaves the previous one": func(t *testing.T, n node) {

@@ -20,20 +20,20 @@ const reconnectWindow = 10 * time.Second
 type takeover struct {
 	at   naming.Instant // 0 if there was none
 	key  naming.Key
-	from string // the other connection
+	from *naming.Client // the other connection
 }
 
 // noteTakeover is called before the connection publishes instances.
 func (c *connection) noteTakeover(key naming.Key, instances []*naming.Instance) {
 	v := c.clients.cfg.Views.View(key)
-	if v == nil || v.Publications.Find(c.info.ID) != nil {
+	if v == nil || v.Publications.Find(c.identity) != nil {
 		return
 	}
 	for _, in := range instances {
 		for _, other := range naming.AtHost(v.Instances, in.IP, in.Port) {
 			if other.Published() {
 				c.mu.Lock()
-				c.takeover = takeover{c.clients.cfg.Clock.Now(), key, other.Client.ID}
+				c.takeover = takeover{c.clients.cfg.Clock.Now(), key, other.Client}
 				c.mu.Unlock()
 				return
 			}
@@ -54,7 +54,7 @@ func (c *Clients) justResumed() bool {
 
 // connected reports whether a connection is still open and publishes in a service. Whoever took
 // over its address is then another process.
-func (c *Clients) connected(key naming.Key, connection string) bool {
+func (c *Clients) connected(key naming.Key, connection *naming.Client) bool {
 	v := c.cfg.Views.View(key)
 	if v == nil {
 		return false

@@ -39,7 +39,7 @@ func (c *Clients) sweepInstance(ctx context.Context, v *naming.View, in *naming.
 	}
 	c.sweepAgain(v.Key) // until the instance is gone
 	var cmd naming.Command
-	switch p := v.Publications.Find(in.Client.ID); {
+	switch p := v.Publications.Find(in.Client); {
 	case !detached && in.Published():
 		cmd = naming.Publish{Publication: p.Withdrawal(), Closed: true}
 	case !detached:

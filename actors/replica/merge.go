@@ -162,12 +162,12 @@ func (m *merger) latest(all []naming.Registration) []naming.Registration {
 	all = slices.Clone(all)
 	slices.SortFunc(all, func(a, b naming.Registration) int {
 		if a.Publication != nil || b.Publication != nil {
-			return cmp.Or(strings.Compare(publisher(a), publisher(b)), b.Version.Compare(a.Version), cmp.Compare(b.Health, a.Health))
+			return cmp.Or(publisher(a).Compare(publisher(b)), b.Version.Compare(a.Version), cmp.Compare(b.Health, a.Health))
 		}
 		return cmp.Or(m.compareInstances(a, b), b.Version.Compare(a.Version), cmp.Compare(b.HealthTime, a.HealthTime))
 	})
 	return slices.CompactFunc(all, func(a, b naming.Registration) bool {
-		return publisher(a) == publisher(b) && m.compareInstances(a, b) == 0
+		return publisher(a).Same(publisher(b)) && m.compareInstances(a, b) == 0
 	})
 }
 

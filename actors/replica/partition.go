@@ -4,7 +4,6 @@ import (
 	"maps"
 	"math/bits"
 	"slices"
-	"strings"
 
 	"nactor/internal/naming"
 )
@@ -134,7 +133,7 @@ func (s *Views) appendRegistrations(all []naming.Registration, c change) []namin
 			all = append(all, r)
 		}
 	}
-	byConnection := func(a, b *naming.Publication) int { return strings.Compare(a.Client.ID, b.Client.ID) }
+	byConnection := func(a, b *naming.Publication) int { return a.Client.Compare(b.Client) }
 	for p := range added(c.publications, v.Publications, byConnection) {
 		r := p.Registration()
 		r.SilentSince = s.ProcessLost(p.Client.Node)

@@ -3,7 +3,6 @@ package replica
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"nactor/internal/naming"
 )
@@ -20,16 +19,18 @@ func (w withdrawal) registration() naming.Registration {
 	return r
 }
 
-// publisher returns the connection ID of a publication, or "" for any other registration.
-func publisher(r naming.Registration) string {
+// publisher returns the client of a publication, or the zero value for any other registration.
+func publisher(r naming.Registration) *naming.Client {
 	if r.Publication == nil {
-		return ""
+		return &noPublisher
 	}
-	return r.Publication.Client.ID
+	return r.Publication.Client
 }
 
+var noPublisher naming.Client
+
 // Withdrawal returns the tombstone of a connection's publication, and whether there is one.
-func (s *Views) Withdrawal(key naming.Key, connection string) (naming.Registration, bool) {
+func (s *Views) Withdrawal(key naming.Key, connection *naming.Client) (naming.Registration, bool) {
 	sh := s.shard(key)
 	sh.RLock()
 	defer sh.RUnlock()
@@ -46,9 +47,9 @@ func (s *Views) Withdrawal(key naming.Key, connection string) (naming.Registrati
 // that is left to anti-entropy, which sends whole services.
 func (m *merger) mergePublication(r naming.Registration) {
 	p, e := r.Publication, m.entry
-	listed := m.view.Publications.Find(p.Client.ID)
+	listed := m.view.Publications.Find(p.Client)
 	known := listed
-	i, withdrawn := e.findWithdrawal(p.Client.ID)
+	i, withdrawn := e.findWithdrawal(p.Client)
 	if withdrawn {
 		known = e.withdrawn[i].Publication
 	}
@@ -71,18 +72,18 @@ func (m *merger) mergePublication(r naming.Registration) {
 	m.replace(listed, p)
 }
 
-func (e *entry) findWithdrawal(connection string) (int, bool) {
-	return slices.BinarySearchFunc(e.withdrawn, connection, func(w withdrawal, id string) int { return strings.Compare(w.Client.ID, id) })
+func (e *entry) findWithdrawal(connection *naming.Client) (int, bool) {
+	return slices.BinarySearchFunc(e.withdrawn, connection, func(w withdrawal, c *naming.Client) int { return w.Client.Compare(c) })
 }
 
 func (m *merger) addWithdrawal(w withdrawal) {
 	e := m.entry
 	if len(e.withdrawn) >= maxTombstones {
 		oldest := slices.MinFunc(e.withdrawn, func(a, b withdrawal) int { return cmp.Compare(a.at, b.at) })
-		i, _ := e.findWithdrawal(oldest.Client.ID)
+		i, _ := e.findWithdrawal(oldest.Client)
 		e.withdrawn = slices.Delete(e.withdrawn, i, i+1)
 	}
-	if i, found := e.findWithdrawal(w.Client.ID); found {
+	if i, found := e.findWithdrawal(w.Client); found {
 		e.withdrawn[i] = w
 	} else {
 		e.withdrawn = slices.Insert(e.withdrawn, i, w)

@@ -11,7 +11,7 @@ func (r *Replicator) missedWithdrawals(key naming.Key, theirs []naming.Registrat
 		if p == nil || p.Withdrawn() {
 			continue
 		}
-		if tombstone, ok := r.cfg.Views.Withdrawal(key, p.Client.ID); ok && tombstone.Publication.Supersedes(p) {
+		if tombstone, ok := r.cfg.Views.Withdrawal(key, p.Client); ok && tombstone.Publication.Supersedes(p) {
 			out = append(append(out, r.successors(key, p)...), tombstone)
 		}
 	}
@@ -20,15 +20,15 @@ func (r *Replicator) missedWithdrawals(key naming.Key, theirs []naming.Registrat
 
 // successors returns the publications that are listed at the addresses of p.
 func (r *Replicator) successors(key naming.Key, p *naming.Publication) (out []naming.Registration) {
-	v, seen := r.cfg.Views.View(key), map[string]bool{}
+	v, seen := r.cfg.Views.View(key), map[naming.Client]bool{}
 	if v == nil {
 		return nil
 	}
 	for _, old := range p.Instances {
 		for _, in := range naming.AtHost(v.Instances, old.IP, old.Port) {
-			if in.Published() && !seen[in.Client.ID] {
-				seen[in.Client.ID] = true
-				next := v.Publications.Find(in.Client.ID).Registration()
+			if in.Published() && !seen[*in.Client] {
+				seen[*in.Client] = true
+				next := v.Publications.Find(in.Client).Registration()
 				next.SilentSince = r.cfg.Views.ProcessLost(in.Client.Node)
 				out = append(out, next)
 			}

@@ -42,7 +42,7 @@ func (h *Host) RecordLapse(before, after *naming.View) {
 	after = cmp.Or(after, &naming.View{})
 	var touches []touch
 	for _, in := range before.All() {
-		if in.Published() && after.Publications.Find(in.Client.ID) == nil && !h.processAlive(in.Client.Node) {
+		if in.Published() && after.Publications.Find(in.Client) == nil && !h.processAlive(in.Client.Node) {
 			touches = append(touches, touch{Instance: in})
 		}
 	}
@@ -174,7 +174,7 @@ func (h *Host) explain(e *events.Event, t transition, cmd naming.Command) {
 
 func publishedBy(cmd naming.Command, client *naming.Client) bool {
 	publish, ok := cmd.(naming.Publish)
-	return ok && publish.Publication.Client.ID == client.ID
+	return ok && publish.Publication.Client.Same(client)
 }
 
 func orNew(d *events.Details) *events.Details {

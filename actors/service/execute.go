@@ -104,11 +104,11 @@ func (g *ServiceGrain) outdated(c *call) (naming.Registration, bool) {
 // withdrawn returns the tombstone that supersedes a publication, if there is one.
 func (g *ServiceGrain) withdrawn(p *naming.Publication) (naming.Registration, bool) {
 	for _, r := range g.changes {
-		if o := r.Publication; o != nil && o.Withdrawn() && o.Client.ID == p.Client.ID && o.Supersedes(p) {
+		if o := r.Publication; o != nil && o.Withdrawn() && o.Client.Same(p.Client) && o.Supersedes(p) {
 			return r, true
 		}
 	}
-	r, ok := g.host.cfg.Views.Withdrawal(g.entry.key, p.Client.ID)
+	r, ok := g.host.cfg.Views.Withdrawal(g.entry.key, p.Client)
 	return r, ok && r.Publication.Supersedes(p)
 }
 

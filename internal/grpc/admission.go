@@ -98,7 +98,7 @@ func (c *client) publish(ctx context.Context, key naming.Key, list []*naming.Ins
 	}
 	// After a reconnect, an SDK repeats a batch with the instances that were rejected. The others must stay.
 	view := c.server.cfg.Reader.View(key)
-	if view != nil && view.Publications.Find(c.transport.id) == nil {
+	if view != nil && !c.connection.Publishes(key) {
 		listed := slices.DeleteFunc(slices.Clone(list), func(in *naming.Instance) bool { return !isListed(view, in) })
 		if len(listed) > 0 && c.admitPublication(key, listed) == nil {
 			_ = c.connection.Publish(ctx, key, listed) // the request fails either way

@@ -180,6 +180,12 @@ func (c *fakeConnection) Withdraw(ctx context.Context, key naming.Key, _ *naming
 	return c.Publish(ctx, key, nil)
 }
 
+func (c *fakeConnection) Publishes(key naming.Key) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.pubs[key]) > 0
+}
+
 func (c *fakeConnection) Subscribe(key naming.Key, _ string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

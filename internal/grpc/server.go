@@ -49,8 +49,6 @@ type Config struct {
 	// Rejections counts those requests. It may be nil.
 	Rejections *Rejections
 
-	// Rank returns this node's position among the n nodes of its cluster. It may be nil.
-	Rank func() (rank, n int)
 	// Announce, if not nil, sends a message to [Server.ReceiveRevocations] of the other nodes. It must not block.
 	Announce func([]byte)
 
@@ -126,9 +124,6 @@ func New(cfg Config) *Server {
 	if cfg.Limits == nil {
 		cfg.Limits = func() *Limits { return DefaultLimits }
 	}
-	if cfg.Rank == nil {
-		cfg.Rank = func() (int, int) { return 0, 1 }
-	}
 	if cfg.Rejections == nil {
 		cfg.Rejections = &Rejections{}
 	}
@@ -137,7 +132,7 @@ func New(cfg Config) *Server {
 	}
 	s := &Server{
 		cfg: cfg, clients: map[string]*client{}, clientsPerIP: map[string]int{},
-		conns: &trackingListener{memory: cfg.Admission, limits: cfg.Limits, rank: cfg.Rank, maxMessage: cfg.MaxMessage},
+		conns: &trackingListener{memory: cfg.Admission, limits: cfg.Limits, maxMessage: cfg.MaxMessage},
 	}
 	s.stopped, s.stop = context.WithCancel(context.Background())
 	s.grpc = grpc.NewServer(

@@ -69,7 +69,7 @@ func (t *transport) ReadOnReady(size int, pool mem.BufferPool) (*[]byte, int, er
 
 // Close implements [net.Conn].
 func (t *transport) Close() error {
-	t.listener.open.Delete(t)
+	t.listener.open.CompareAndDelete(t.id, t)
 	t.inbound.close()
 	t.holding.Close()
 	return t.Conn.Close()
@@ -96,9 +96,8 @@ type trackingListener struct {
 	net.Listener
 	memory     *admission.Controller
 	limits     func() *Limits
-	rank       func() (rank, n int)
 	maxMessage int      // in bytes
-	open       sync.Map // keyed by *transport
+	open       sync.Map // of *transport, by ID
 	accepted   int
 }
 
@@ -128,27 +127,22 @@ func (l *trackingListener) Accept() (net.Conn, error) {
 func (l *trackingListener) track(conn net.Conn, remote netip.AddrPort, holding *admission.Holding) *transport {
 	t := &transport{
 		Conn: socket.Direct(conn), listener: l, inbound: inboundTracker{memory: l.memory, maxMessage: l.maxMessage},
-		id:     l.newID(remote),
 		remote: remote, remoteIP: remote.Addr().String(), registered: make(chan struct{}), holding: holding,
 	}
 	t.touch()
-	l.open.Store(t, nil)
-	return t
-}
-
-// newID returns a connection ID that is unique in the cluster. A load balancer can connect to two nodes
-// at once from the same port, so each of n nodes uses only every nth millisecond.
-func (l *trackingListener) newID(remote netip.AddrPort) string {
-	rank, n := l.rank()
-	ms := time.Now().UnixMilli()
-	ms -= (ms - int64(rank)) % int64(n)
-	return fmt.Sprintf("%d_%s_%d", ms, remote.Addr(), remote.Port())
+	// A client can connect to two of this node's addresses at once from the same port.
+	for ms := time.Now().UnixMilli(); ; ms++ {
+		t.id = fmt.Sprintf("%d_%s_%d", ms, remote.Addr(), remote.Port())
+		if _, taken := l.open.LoadOrStore(t.id, t); !taken {
+			return t
+		}
+	}
 }
 
 // closeStalled closes connections whose incomplete messages are making no progress.
 func (l *trackingListener) closeStalled(now time.Time) {
-	for key := range l.open.Range {
-		if t := key.(*transport); t.inbound.stalled(now) {
+	for _, value := range l.open.Range {
+		if t := value.(*transport); t.inbound.stalled(now) {
 			t.Close()
 		}
 	}

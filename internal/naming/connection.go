@@ -10,8 +10,10 @@ import (
 // Client identifies the connection over which a 2.x client registered an instance. Such an instance
 // sends no heartbeats and lives as long as the connection. A Client is immutable and shared by all
 // instances of the connection.
+//
+// The ID alone is not enough: a load balancer can connect to two nodes at once from the same port.
 type Client struct {
-	ID   string // connection ID, unique in the cluster: "<unix ms>_<client ip>_<client port>"
+	ID   string // connection ID, unique in its process: "<unix ms>_<client ip>_<client port>"
 	Node string // the process that holds the connection; changes when a node restarts
 }
 
@@ -47,6 +49,14 @@ func (c *Client) Matches(id string) bool { return id == "" || c != nil && c.ID =
 // Same reports whether both are the same connection, or both are nil.
 func (c *Client) Same(o *Client) bool {
 	return c == o || c != nil && o != nil && *c == *o
+}
+
+// Compare orders clients by ID, then by process.
+func (c *Client) Compare(o *Client) int {
+	if c.ID == o.ID {
+		return strings.Compare(c.Node, o.Node)
+	}
+	return strings.Compare(c.ID, o.ID)
 }
 
 // mirrorPrefix starts the client ID of instances mirrored from another registry.
@@ -107,6 +117,8 @@ type Connection interface {
 	// Withdraw deregisters the client's instances in a service. It is idempotent. named is the
 	// address in the request, if any; see [Publish].
 	Withdraw(ctx context.Context, key Key, named *Addr) error
+	// Publishes reports whether this node lists instances of the connection in a service.
+	Publishes(key Key) bool
 	// Subscribe starts calling Changed for a service. clusters is the client's filter, verbatim.
 	Subscribe(key Key, clusters string)
 	// Unsubscribe ends a subscription.

@@ -81,11 +81,11 @@ func (p *Publication) Registration() Registration {
 	return r
 }
 
-// Publications are the publications in a service, sorted by connection ID. None is withdrawn.
+// Publications are the publications in a service, sorted by client. None is withdrawn.
 type Publications []*Publication
 
 // Find returns the publication of a connection, or nil.
-func (ps Publications) Find(connection string) *Publication {
+func (ps Publications) Find(connection *Client) *Publication {
 	if i, found := ps.search(connection); found {
 		return ps[i]
 	}
@@ -95,7 +95,7 @@ func (ps Publications) Find(connection string) *Publication {
 // Put adds or replaces a connection's publication, or removes it if p is withdrawn. Like
 // [slices.Insert], it modifies ps and returns the result.
 func (ps Publications) Put(p *Publication) Publications {
-	switch i, found := ps.search(p.Client.ID); {
+	switch i, found := ps.search(p.Client); {
 	case found && p.Withdrawn():
 		return slices.Delete(ps, i, i+1)
 	case found:
@@ -106,6 +106,6 @@ func (ps Publications) Put(p *Publication) Publications {
 	return ps
 }
 
-func (ps Publications) search(connection string) (int, bool) {
-	return slices.BinarySearchFunc(ps, connection, func(p *Publication, id string) int { return strings.Compare(p.Client.ID, id) })
+func (ps Publications) search(connection *Client) (int, bool) {
+	return slices.BinarySearchFunc(ps, connection, func(p *Publication, c *Client) int { return p.Client.Compare(c) })
 }

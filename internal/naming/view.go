@@ -298,7 +298,7 @@ func (i *Instance) Compare(o *Instance) int {
 	}
 	switch {
 	case i.Published() && o.Published():
-		return cmp.Or(strings.Compare(i.Client.ID, o.Client.ID), cmp.Compare(i.Ordinal, o.Ordinal))
+		return cmp.Or(i.Client.Compare(o.Client), cmp.Compare(i.Ordinal, o.Ordinal))
 	case i.Ephemeral == o.Ephemeral:
 		return cmp.Compare(i.Ordinal, o.Ordinal)
 	case i.Ephemeral:

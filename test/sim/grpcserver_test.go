@@ -89,7 +89,7 @@ func (c *conn) noteTakeover(r *request) {
 	c.node.w.model.Lock()
 	defer c.node.w.model.Unlock()
 	v := c.node.Views.View(c.client.key)
-	if v == nil || v.Publications.Find(c.id) != nil {
+	if v == nil || c.handle.Publishes(c.client.key) {
 		return
 	}
 	for _, e := range r.endpoints {

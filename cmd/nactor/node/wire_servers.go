@@ -61,7 +61,6 @@ func (n *Node) serveGRPC(context.Context) error {
 		Rejections:     &n.rejections,
 		Functions:      n.cfg.Functions,
 		Standalone:     !n.clustered,
-		Rank:           n.cluster.Rank,
 		Announce:       n.announceRevocations,
 		MaxMessage:     n.cfg.GRPCMaxMessage,
 		Compress:       n.cfg.GRPCCompression,

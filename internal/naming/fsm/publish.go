@@ -8,7 +8,7 @@ import (
 
 // publish replaces a connection's publication in one step.
 func (t *step) publish(p *naming.Publication, named *naming.Addr) {
-	old := t.publications.Find(p.Client.ID)
+	old := t.publications.Find(p.Client)
 	if !p.Supersedes(old) {
 		t.emitPublication(old) // a retry needs it in its response
 		return
@@ -54,7 +54,7 @@ func (t *step) added(old, p *naming.Publication) int {
 		if i == 0 || in.CompareHost(p.Instances[i-1]) != 0 {
 			hideable = 0
 			for _, o := range naming.AtHost(t.instances, in.IP, in.Port) {
-				if o.Ephemeral && !(o.Published() && o.Client.ID == p.Client.ID) {
+				if o.Ephemeral && !(o.Published() && o.Client.Same(p.Client)) {
 					hideable++
 				}
 			}
@@ -103,7 +103,7 @@ func (t *step) emitRemaining(a naming.Addr) {
 			if in.Ephemeral {
 				t.emitRenewed(in)
 			}
-		} else if p := t.publications.Find(in.Client.ID); !t.reemitted[p] { // once, however many addresses they share
+		} else if p := t.publications.Find(in.Client); !t.reemitted[p] { // once, however many addresses they share
 			if t.reemitted == nil {
 				t.reemitted = map[*naming.Publication]bool{}
 			}
@@ -122,7 +122,7 @@ func (t *step) endOrphans(a naming.Addr, request naming.Version) {
 		if in.Version.Compare(request) >= 0 || !t.orphaned(in) {
 			continue
 		}
-		if p := t.publications.Find(in.Client.ID); !slices.Contains(orphans, p) {
+		if p := t.publications.Find(in.Client); !slices.Contains(orphans, p) {
 			orphans = append(orphans, p)
 		}
 	}
@@ -134,7 +134,7 @@ func (t *step) endOrphans(a naming.Addr, request naming.Version) {
 // orphaned reports whether an instance belongs to a publication whose connection is detached, or
 // whose node is lost.
 func (t *step) orphaned(in *naming.Instance) bool {
-	return in.Published() && (!t.connected(in) || t.publications.Find(in.Client.ID).Detached)
+	return in.Published() && (!t.connected(in) || t.publications.Find(in.Client).Detached)
 }
 
 // latestAt returns the version of the latest publication at the ip and port of an instance.

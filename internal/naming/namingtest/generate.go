@@ -106,7 +106,7 @@ func Instances(addrs *rapid.Generator[naming.Addr]) *rapid.Generator[*naming.Ins
 
 // connections are the clients to choose from; nil is a client that sends heartbeats.
 var connections = []*naming.Client{nil, nil, nil, {ID: "1700000000000_10.0.0.1_40001", Node: "a"},
-	{ID: "1700000000000_10.0.0.2_40002", Node: "b"}}
+	{ID: "1700000000000_10.0.0.1_40001", Node: "b"}, {ID: "1700000000000_10.0.0.2_40002", Node: "b"}}
 
 // Metas generates service metadata.
 func Metas() *rapid.Generator[naming.ServiceMeta] {

@@ -103,7 +103,7 @@ func (s *Service) mirrorBatches(view *naming.View, mirror *naming.Client) (comma
 		}
 		client := &naming.Client{ID: fmt.Sprintf("%s_%s_%d", mirror.ID, h.ip, h.port), Node: mirror.Node}
 		want := naming.NewPublication(client, s.NewVersion(), r.batch)
-		if have := view.Publications.Find(client.ID); have == nil || !slices.EqualFunc(have.Instances, want.Instances, sameInstance) {
+		if have := view.Publications.Find(client); have == nil || !slices.EqualFunc(have.Instances, want.Instances, sameInstance) {
 			commands = append(commands, naming.Publish{Publication: want})
 		}
 	}
