@@ -237,16 +237,23 @@ func TestHoldEndsWithoutProgress(t *testing.T) {
 	}
 }
 
-func TestLateConfigKeepsLastNodeRunning(t *testing.T) {
-	distrosim.Run(t, func(t *distrosim.T) {
-		g := newEmbeddedRig(t, nil)
-		r := &replacement{localNode: g.node, sync: &finalSync{home: g.node.Home}, copiedRevision: "1"}
-		trace := javahome.TraceEnd(r.Home)
-		g.trace("pub", "a")
-		if err := r.freezeIfUnchanged(trace); !errors.Is(err, errConfigsChanged) || g.signal != machine.Continue {
-			t.Errorf("got %v, and Java is %v; want changed configs, and Java continued", err, g.signal)
-		}
-	})
+func TestLateWriteKeepsLastNodeRunning(t *testing.T) {
+	for want, write := range map[string]func(*embeddedRig){
+		errConfigsChanged.Error(): func(g *embeddedRig) { g.trace("pub", "a") },
+		"late write": func(g *embeddedRig) {
+			g.check(proctest.OK(g.t.Send(g.java.Address, "POST", "/nacos/v1/ns/instance?serviceName=s&ip=127.0.0.1&port=1")))
+		},
+	} {
+		distrosim.Run(t, func(t *distrosim.T) {
+			g := newEmbeddedRig(t, nil)
+			r := &replacement{localNode: g.node, sync: &finalSync{home: g.node.Home, java: g.node.java()}, copiedRevision: "1"}
+			trace := javahome.TraceEnd(r.Home)
+			write(g)
+			if err := r.freezeIfUnchanged(t.Context(), trace); !strings.Contains(fmt.Sprint(err), want) || g.signal != machine.Continue {
+				t.Errorf("got %v, and Java is %v; want %q, and Java continued", err, g.signal, want)
+			}
+		})
+	}
 }
 
 func TestLastNodeWaitsForNamespaces(t *testing.T) {

@@ -121,7 +121,8 @@ func (s *finalSync) copyChanges(ctx context.Context) (int, error) {
 func (s *finalSync) finish(ctx context.Context) error {
 	var both errgroup.Group
 	var changed []naming.Key
-	both.Go(func() (err error) { changed, _, err = s.changedLists(ctx); return err })
+	var lists api.Lists
+	both.Go(func() (err error) { changed, lists, err = s.changedLists(ctx); return err })
 	both.Go(func() error {
 		if !distro.HasStore(s.home) {
 			if err := wake.Sleep(ctx, usualListingLag); err != nil {
@@ -144,14 +145,23 @@ func (s *finalSync) finish(ctx context.Context) error {
 	if err := both.Wait(); err != nil {
 		return err
 	}
-	return s.fetch(ctx, "copying the latest writes", changed)
+	if err := s.fetch(ctx, "copying the latest writes", changed); err != nil {
+		return err
+	}
+	s.ephemeral = lists
+	return nil
 }
 
-// checkUnchanged returns an error if the Java node has stored a write since [finalSync.finish].
-func (s *finalSync) checkUnchanged() error {
+// checkUnchanged calls suspend, and returns an error if the Java node has accepted a write since [finalSync.finish].
+func (s *finalSync) checkUnchanged(ctx context.Context, suspend func() error) error {
+	datums, err := s.java.DatumsThenStop(ctx, suspend)
+	if err != nil {
+		return err
+	}
 	files, err := distro.ScanFiles(s.home)
-	if changed := files.Changed(s.files); err == nil && len(changed) > 0 {
-		err = fmt.Errorf("the Java node has stored a late write to service %s", changed[0])
+	changed := append(files.Changed(s.files), reconcile.Differing(datums.Lists(), s.ephemeral, reconcile.Health)...)
+	if err == nil && len(changed) > 0 {
+		err = fmt.Errorf("the Java node has accepted a late write to service %s", changed[0])
 	}
 	return err
 }

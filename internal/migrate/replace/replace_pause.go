@@ -143,7 +143,9 @@ func (r *replacement) awaitRing(ctx context.Context) error {
 }
 
 const (
-	// pauseBudget limits the final sync. With the stop and the change of lead, writes wait less than 3 s.
+	// drainTime lets the writes complete that began before the pause. Java does not show whether there are any.
+	drainTime = 500 * time.Millisecond
+	// pauseBudget limits the final sync, and again the check after it. Writes wait meanwhile.
 	pauseBudget = 2500 * time.Millisecond
 	// forcedPauseBudget replaces it with --force, whose alternative is to lose writes.
 	forcedPauseBudget = 30 * time.Second
@@ -203,6 +205,9 @@ func (r *replacement) catchUp(ctx context.Context) error {
 
 // stopIfVerified runs the final sync and stops the last Java node, which is paused.
 func (r *replacement) stopIfVerified(ctx context.Context) error {
+	if err := wake.Sleep(ctx, drainTime); err != nil {
+		return err
+	}
 	budget := pauseBudget
 	if r.Force {
 		budget = forcedPauseBudget
@@ -218,7 +223,9 @@ func (r *replacement) stopIfVerified(ctx context.Context) error {
 	if err := r.checkConfigsCopied(paused); err != nil {
 		return err
 	}
-	if err := r.freezeIfUnchanged(trace); err != nil {
+	check, cancel := context.WithTimeout(ctx, budget)
+	defer cancel()
+	if err := r.freezeIfUnchanged(check, trace); err != nil {
 		return err
 	}
 	return r.stopJava(ctx)
@@ -226,12 +233,14 @@ func (r *replacement) stopIfVerified(ctx context.Context) error {
 
 // freezeIfUnchanged returns an error if a write that began before the pause has completed since the
 // final sync, or the trace has a write of a config. Otherwise it leaves the Java node suspended, so that none can.
-func (r *replacement) freezeIfUnchanged(trace javahome.Trace) error {
+func (r *replacement) freezeIfUnchanged(ctx context.Context, trace javahome.Trace) error {
 	if r.sync == nil {
 		return nil
 	}
-	_ = r.Env.Signal(r.JavaProc.PID, machine.Suspend) // it may have exited
-	err := r.sync.checkUnchanged()
+	err := r.sync.checkUnchanged(ctx, func() error {
+		_ = r.Env.Signal(r.JavaProc.PID, machine.Suspend) // it may have exited
+		return nil
+	})
 	if err == nil && r.verifiesConfigs() && len(trace.Written()) > 0 {
 		err = errConfigsChanged
 	}
