@@ -549,9 +549,11 @@ in_nacos_pods() {
 NAMING_LOG=/home/nacos/logs/naming-server.log
 mark_log() { in_nacos_pods "wc -c <$NAMING_LOG >$NAMING_LOG.mark; : >$NAMING_LOG.kept" cat; }
 
-# advance_mark skips the lines so far, except for the disconnects.
+# advance_mark [:PORT/PATH] skips the lines so far, except for the disconnects, and saves who gets the rest. A command
+# must get no deregistration from before it has read the instances: it would end another one at that IP address.
 advance_mark() {
-    in_nacos_pods "from=\$(cat $NAMING_LOG.mark); wc -c <$NAMING_LOG >$NAMING_LOG.mark
+    sleep 2 # for the other nodes to log it too
+    in_nacos_pods "from=\$(cat $NAMING_LOG.mark); wc -c <$NAMING_LOG >$NAMING_LOG.mark; echo ${1:-} >$NAMING_LOG.target
         tail -c +\$from $NAMING_LOG | grep 'Client connection .* disconnect' >$NAMING_LOG.kept" cat
 }
 
@@ -574,6 +576,13 @@ start_follow_log() {
     line=$(kube exec -i "$via" -c nactor -- sh -c 'read -r t; { NACTOR_TOKEN=$t target/nactor bridge follow-log "$@" 2>&1 & } | head -n 1' \
         - $(ready_pods "$nacos" | to_ips | sed 's/$/:8848/') <<<"$token")
     echo "$line" && [[ $line = :* ]]
+}
+
+# running_follow_log does the same for the one of an interrupted run, which may have missed deregistrations since the freeze.
+running_follow_log() {
+    local log
+    is_frozen && log=$(in_nacos_pods "cat $NAMING_LOG.target" cat | tail -n 1) && [ -n "$log" ] &&
+        kube exec -i "$via" -c nactor -- curl -fs -m 5 --noproxy '*' -d '' "http://localhost$log" </dev/null 2>/dev/null && echo "$log"
 }
 
 # refresh_lists EPHEMERAL updates the frozen lists of all other services: Raft may be slow, and from 2.3 on, SDKs write
@@ -612,11 +621,11 @@ empty_nacos() {
         await 60 "Nacos to respond$give_up" prepare_move
         hosts=$(ready_pods "$nacos" | to_ips)
     fi
-    # follow-log needs every disconnect of the clients that it reads. It must get no earlier deregistration:
-    # that instance may not be in its lists, and it would end another one at the same IP address.
-    mark_log
-    log=$(start_follow_log) || die "cannot follow Nacos's log. Repair that, and run this command again. $log"
-    advance_mark
+    if ! log=$(running_follow_log); then
+        mark_log # it needs every disconnect of the clients that it reads
+        log=$(start_follow_log) || die "cannot follow Nacos's log. Repair that, and run this command again. $log"
+        advance_mark "$log"
+    fi
     send_log "$log"
     say "moving the clients"
     set_selectors nactor "$name"
@@ -881,6 +890,7 @@ hand_over_input() {
     local unready
     echo "$token"
     until grep -qs ^Ready "$tmp.ready"; do [ -e "$tmp.ready" ] && kill -0 $$ 2>/dev/null || return 0; sleep 0.2; done
+    advance_mark
     send_log "$(head -n 1 "$tmp.ready")"
     point nacos "$nacos"
     echo

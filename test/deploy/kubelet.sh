@@ -390,29 +390,35 @@ scene_compare() {
     rejects 'different service settings' settings '{"protectThreshold": 0.1, "metadata": {"a": "b"}}'
 }
 
-# The log goes through the script if Nacos's pods cannot connect to Nactor's. Of the lines while follow-log starts, it has only disconnects.
+# The log goes through the script if Nacos's pods cannot connect to Nactor's. Of the lines while follow-log starts, it has
+# only disconnects. A rerun sends the same follow-log what it has missed.
 # shellcheck disable=SC2317,SC2030,SC2034
 scene_log() (
-    borrow to_ips mark_log advance_mark send_log whole_lines prepare_move empty_nacos
+    borrow to_ips mark_log advance_mark send_log whole_lines running_follow_log prepare_move empty_nacos
     eval 'NAMING_LOG=naming.log via=nactor-0 namespace=default name=nactor nacos=nacos tmp=requests HOLD=hold FREEZE=freeze'
     disconnect='INFO Client connection 1600000000000_127.0.0.1_40000 disconnect, remove instances and subscribers'
     logged_removal earlier >naming.log
     for stub in ready_pods from_each_nacos switch_requests clients say set_selectors await await_copied; do eval "$stub() { :; }"; done
-    is_frozen() { false; }
+    is_frozen() { [ -e frozen ]; }
     start_follow_log() { { echo "$disconnect" && logged_removal meanwhile; } >>naming.log && echo :18848/secret; }
-    start_move() { logged_removal a >>naming.log; }
+    start_move() { is_frozen || { touch frozen && logged_removal a >>naming.log; }; }
     in_nacos_pods() { sh -c "$1" | "${@:2}"; }
     kube() { if [ "$1" = get ]; then echo '{"status": {"podIP": "127.0.0.2"}}'; else "${@:7}"; fi; }
-    python3 -uc 'import socket
+    for _ in first rerun; do
+        : >received.out
+        python3 -uc 'import socket
 server = socket.create_server(("127.0.0.1", 18848))
 print("listening")
-for line in server.accept()[0].makefile(): print(line, end="")' >received.out 2>&1 &
-    receiver=$!
-    eventually grep -q listening received.out
-    empty_nacos ''
-    eventually grep -qF "$(logged_removal a)" received.out
-    kill "$receiver"
-    [ "$(grep ^INFO received.out)" = "$disconnect"$'\n'"$(logged_removal a)" ]
+while (client := server.accept()[0]).recv(4) == b"POST": client.send(b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"), client.makefile().read()
+for line in client.makefile(): print(line, end="")' >received.out 2>&1 &
+        receiver=$!
+        eventually grep -q listening received.out
+        empty_nacos ''
+        eventually grep -qF "$(logged_removal a)" received.out
+        kill "$receiver"
+        wait "$receiver" || true
+        [ "$(grep ^INFO received.out)" = "$disconnect"$'\n'"$(logged_removal a)" ]
+    done
 )
 
 # refreshed VERSION prints the services whose frozen lists the switch updates.

@@ -82,6 +82,7 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	if err := overrides.first(ctx, before); err != nil {
 		return 0, err
 	}
+	earlier, _ := b.Registered(ctx)       // without it, the log goes by IP addresses
 	b.keepAllOffline(ctx, writes, before) // that may have taken long
 	b.Ready()
 	deregistrations, stopReading := collectDeregistrations(b.Log)
@@ -102,7 +103,7 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	var failed error
 	repeating.Go(func() { failed = overrides.again(ctx, saved) })
 
-	h := handover{saved: saved, replicated: true, deregistrations: deregistrations, ports: ports}
+	h := handover{saved: saved, earlier: earlier, replicated: true, deregistrations: deregistrations, ports: ports}
 	h.registered = func(ctx context.Context) (nacosclient.Registered, error) {
 		all, err := b.Registered(ctx)
 		return overrides.withoutPending(all), err // a copy needs the instances that would end next

@@ -31,7 +31,8 @@ type handOverCase struct {
 	before, after []*naming.Instance // in Nactor; after is for when its connections have ended, and defaults to before
 	overrides     [2]map[int]string  // by port, likewise
 	input, log    string
-	hangs         bool // the input never ends
+	hangs         bool                   // the input never ends
+	earlier       nacosclient.Registered // in Java before Ready
 	arrived       nacosclient.Registered
 	arriveAt      int
 	leaveAt       int // until then, Nactor ignores deregistrations
@@ -85,6 +86,9 @@ func (c handOverCase) run(t *testing.T) {
 			return map[naming.Key][]*naming.Instance{shop: local}, nil
 		},
 		Registered: func(context.Context) (nacosclient.Registered, error) {
+			if phase == 1 {
+				return c.earlier, nil
+			}
 			if now() < c.arriveAt {
 				return nil, nil
 			}
@@ -159,6 +163,11 @@ func TestBridgeHandover(t *testing.T) {
 		"only what is accounted for ends": {
 			before: list(local(1), direct(2, "127.0.0.2"), online(3), online(4)), input: "\n", log: deregistrations, arrived: first,
 			want: []string{"2 0s Nactor DELETE 2", "2 0s Nactor DELETE 3", "2 0s away", "2 1s Nactor DELETE 1"}, wantLeft: 1,
+		},
+		"a neighbor that an earlier run has moved deregisters": {
+			before: list(direct(2, "127.0.0.2")), input: "\n", log: deregistrations,
+			earlier: nacosclient.Registered{shop: {direct(3, "127.0.0.2").Addr(): {"2_127.0.0.2_2"}}},
+			want:    []string{"2 0s away"}, wantLeft: 1,
 		},
 		"a provider stops, a pod vanishes, and one was never reachable": {
 			before: list(local(1), local(2), local(9)), input: "\n",

@@ -2,6 +2,7 @@ package cutover
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,6 +26,7 @@ const (
 type handover struct {
 	saved           map[naming.Key][]*naming.Instance                     // also those without a copy
 	registered      func(context.Context) (nacosclient.Registered, error) // by the other clients
+	earlier         nacosclient.Registered                                // before the clients have left, as in a rerun; may be nil
 	replicated      bool                                                  // registered reports only what all of Java's nodes have
 	deregistrations func() []deregistration
 	ports           network.Ports // probed before the clients have left
@@ -44,6 +46,7 @@ type registrant struct {
 // run returns when all copies have ended, with those whose clients it has not seen.
 func (h *handover) run(ctx context.Context) (unseen []string) {
 	h.back, h.seen = map[registrant]bool{}, map[registrant]bool{}
+	h.recordNeighbors()
 	h.copies.end(func(_ naming.Key, in *naming.Instance) bool { return isPlaceholder(in) }) // the probe
 	ctx, stop := context.WithCancel(ctx)
 	var watchers sync.WaitGroup
@@ -116,6 +119,20 @@ func (h *handover) record(now nacosclient.Registered) {
 		for addr, clients := range now[key] {
 			for _, client := range clients {
 				if addr != (naming.Addr{}) {
+					h.seen[registrant{key, client}] = true
+				}
+			}
+		}
+	}
+}
+
+// recordNeighbors keeps the deregistration of a client that was in Java already from ending a copy at its IP address.
+func (h *handover) recordNeighbors() {
+	for key, service := range h.earlier {
+		for addr, clients := range service {
+			copied := slices.ContainsFunc(h.saved[key], func(in *naming.Instance) bool { return in.Addr() == addr })
+			for _, client := range clients {
+				if !copied && addr != (naming.Addr{}) {
 					h.seen[registrant{key, client}] = true
 				}
 			}
