@@ -240,7 +240,7 @@ func TestHoldEndsWithoutProgress(t *testing.T) {
 func TestLateWriteKeepsLastNodeRunning(t *testing.T) {
 	for want, write := range map[string]func(*embeddedRig){
 		errConfigsChanged.Error(): func(g *embeddedRig) { g.trace("pub", "a") },
-		"late write": func(g *embeddedRig) {
+		errLateWrite.Error(): func(g *embeddedRig) {
 			g.check(proctest.OK(g.t.Send(g.java.Address, "POST", "/nacos/v1/ns/instance?serviceName=s&ip=127.0.0.1&port=1")))
 		},
 	} {

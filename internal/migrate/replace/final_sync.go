@@ -3,6 +3,7 @@ package replace
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -152,6 +153,8 @@ func (s *finalSync) finish(ctx context.Context) error {
 	return nil
 }
 
+var errLateWrite = errors.New("the Java node has accepted a late write")
+
 // checkUnchanged calls suspend, and returns an error if the Java node has accepted a write since [finalSync.finish].
 func (s *finalSync) checkUnchanged(ctx context.Context, suspend func() error) error {
 	datums, err := s.java.DatumsThenStop(ctx, suspend)
@@ -161,7 +164,7 @@ func (s *finalSync) checkUnchanged(ctx context.Context, suspend func() error) er
 	files, err := distro.ScanFiles(s.home)
 	changed := append(files.Changed(s.files), reconcile.Differing(datums.Lists(), s.ephemeral, reconcile.Health)...)
 	if err == nil && len(changed) > 0 {
-		err = fmt.Errorf("the Java node has accepted a late write to service %s", changed[0])
+		err = fmt.Errorf("%w to service %s", errLateWrite, changed[0])
 	}
 	return err
 }

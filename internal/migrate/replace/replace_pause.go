@@ -143,10 +143,10 @@ func (r *replacement) awaitRing(ctx context.Context) error {
 }
 
 const (
-	// drainTime lets the writes complete that began before the pause. Java does not show whether there are any.
-	drainTime = 500 * time.Millisecond
-	// pauseBudget limits the final sync, and again the check after it. Writes wait meanwhile.
-	pauseBudget = 2500 * time.Millisecond
+	// drainTime is how long no write must complete in the pause. Java does not show whether any are still in progress.
+	drainTime = 400 * time.Millisecond
+	// pauseBudget limits the final sync and its check. A write that a Nactor node forwards waits up to 5 s.
+	pauseBudget = 4 * time.Second
 	// forcedPauseBudget replaces it with --force, whose alternative is to lose writes.
 	forcedPauseBudget = 30 * time.Second
 	// pauseAttempts is the number of pauses in which the final sync may fail.
@@ -205,30 +205,40 @@ func (r *replacement) catchUp(ctx context.Context) error {
 
 // stopIfVerified runs the final sync and stops the last Java node, which is paused.
 func (r *replacement) stopIfVerified(ctx context.Context) error {
-	if err := wake.Sleep(ctx, drainTime); err != nil {
-		return err
-	}
 	budget := pauseBudget
 	if r.Force {
 		budget = forcedPauseBudget
 	}
 	paused, cancel := context.WithTimeout(ctx, budget)
 	defer cancel()
-	if r.sync != nil {
-		if err := r.sync.finish(paused); err != nil {
-			return err
-		}
+	err := wake.Sleep(paused, drainTime) // so that one sync is usually enough
+	if err == nil {
+		err = r.syncAndFreeze(paused)
 	}
-	trace := javahome.TraceEnd(r.Home)
-	if err := r.checkConfigsCopied(paused); err != nil {
-		return err
+	for errors.Is(err, errLateWrite) && paused.Err() == nil { // another pause would have its own late writes
+		err = r.syncAndFreeze(paused)
 	}
-	check, cancel := context.WithTimeout(ctx, budget)
-	defer cancel()
-	if err := r.freezeIfUnchanged(check, trace); err != nil {
+	if err != nil {
 		return err
 	}
 	return r.stopJava(ctx)
+}
+
+func (r *replacement) syncAndFreeze(ctx context.Context) error {
+	began := time.Now()
+	if r.sync != nil {
+		if err := r.sync.finish(ctx); err != nil {
+			return err
+		}
+	}
+	if err := wake.Sleep(ctx, drainTime-time.Since(began)); err != nil {
+		return err
+	}
+	trace := javahome.TraceEnd(r.Home)
+	if err := r.checkConfigsCopied(ctx); err != nil {
+		return err
+	}
+	return r.freezeIfUnchanged(ctx, trace)
 }
 
 // freezeIfUnchanged returns an error if a write that began before the pause has completed since the
