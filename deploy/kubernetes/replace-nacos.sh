@@ -887,11 +887,12 @@ move_clients() {
     [ $status = 0 ] || die "cannot move all clients to Nacos. Repair that, and run this command again"
 }
 hand_over_input() {
-    local unready
+    local unready log
     echo "$token"
     until grep -qs ^Ready "$tmp.ready"; do [ -e "$tmp.ready" ] && kill -0 $$ 2>/dev/null || return 0; sleep 0.2; done
+    log=$(head -n 1 "$tmp.ready") # a terminated script removes the file
     advance_mark
-    send_log "$(head -n 1 "$tmp.ready")"
+    send_log "$log"
     point nacos "$nacos"
     echo
     say "moving the clients" || true # the terminal may be closed

@@ -32,8 +32,9 @@ type LogServer struct {
 	served sync.WaitGroup
 }
 
-// ListenForLogs starts a server on a free port of a host, or of all if that is "". The caller must close it.
-func ListenForLogs(host string) (*LogServer, error) {
+// ListenForLogs starts a server on a free port of a host, or of all if that is "". It calls onRequest
+// as each log begins. The caller must close it.
+func ListenForLogs(host string, onRequest func()) (*LogServer, error) {
 	listener, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
 	if err != nil {
 		return nil, fmt.Errorf("listen for Nacos's log: %w", err)
@@ -42,6 +43,7 @@ func ListenForLogs(host string) (*LogServer, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	mux := http.NewServeMux()
 	mux.HandleFunc(path, func(_ http.ResponseWriter, r *http.Request) {
+		onRequest()
 		for body := bufio.NewReader(r.Body); ; {
 			line, err := body.ReadSlice('\n')
 			if errors.Is(err, bufio.ErrBufferFull) { // no deregistration is that long

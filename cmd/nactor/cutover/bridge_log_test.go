@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -17,7 +18,8 @@ import (
 )
 
 func TestLogServerPassesOnLinesWhileTheRequestLasts(t *testing.T) {
-	s, err := ListenForLogs("127.0.0.1")
+	var requests atomic.Int32
+	s, err := ListenForLogs("127.0.0.1", func() { requests.Add(1) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,6 +38,9 @@ func TestLogServerPassesOnLinesWhileTheRequestLasts(t *testing.T) {
 	go func() { ended <- post(s.Target, body) }()
 	fmt.Fprint(log, strings.Repeat("x", 10_000), "\nafter a long line\nunread\n")
 	for <-s.Lines != "after a long line\n" {
+	}
+	if n := requests.Load(); n != 1 {
+		t.Errorf("%d logs have begun, want 1", n)
 	}
 	s.Close()
 	log.Close()

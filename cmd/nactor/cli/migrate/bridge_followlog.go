@@ -30,9 +30,10 @@ func bridgeFollowLogCommand() *cobra.Command {
 		Use:   "follow-log [NODE...]",
 		Short: "Pass on the deregistrations that a frozen Nacos only logs",
 		Long: `For the end of a bridge with --take-over, before the remote Nacos 2.x turns off its
-pushes. This command prints :PORT/PATH, and accepts Nacos's naming-server.log there for
-five minutes. It deregisters here what 2.x clients deregister there. It asks the
-nodes which instances those are, and otherwise goes by the client's IP address.`,
+pushes. This command prints :PORT/PATH, and accepts Nacos's naming-server.log there until
+five minutes after the last request began. It deregisters here what 2.x clients
+deregister there. It asks the nodes which instances those are, and otherwise goes by
+the client's IP address.`,
 		Example: `  nactor bridge follow-log 10.0.0.1:8848 10.0.0.2:8848 10.0.0.3:8848
 
   # On each Nacos node
@@ -46,7 +47,11 @@ nodes which instances those are, and otherwise goes by the client's IP address.`
 				return local.WithLoginHint(err)
 			}
 			registered, unread := registeredAt(cmd.Context(), nodes)
-			log, err := cutover.ListenForLogs("")
+			ctx, cancel := context.WithCancel(cmd.Context())
+			defer cancel()
+			end := time.AfterFunc(followLogTime, cancel)
+			defer end.Stop()
+			log, err := cutover.ListenForLogs("", func() { end.Reset(followLogTime) })
 			if err != nil {
 				return err
 			}
@@ -55,8 +60,6 @@ nodes which instances those are, and otherwise goes by the client's IP address.`
 			fmt.Fprintln(cmd.OutOrStdout(), log.Target)
 			warn := warner(cmd)
 			warn(unread)
-			ctx, cancel := context.WithTimeout(cmd.Context(), followLogTime)
-			defer cancel()
 			here := local.SyncAPI(v1API)
 			cutover.FollowLog(ctx, log.Lines, registered, listed, func(ctx context.Context, key naming.Key, in *naming.Instance) error {
 				return here.WriteInstance(ctx, http.MethodDelete, key, in)

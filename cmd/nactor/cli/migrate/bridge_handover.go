@@ -49,7 +49,7 @@ the command first prints :PORT/PATH, and accepts that log there as "bridge follo
 			if !withLog {
 				return handOver(cmd, local, remote, balancers, nil)
 			}
-			log, err := cutover.ListenForLogs("")
+			log, err := cutover.ListenForLogs("", func() {})
 			if err != nil {
 				return err
 			}
