@@ -25,6 +25,9 @@ func (r *replacement) beginPause(ctx context.Context) {
 	r.pausedAt = time.Now()
 }
 
+// drainTime is allowed for the writes that began before the pause. Java does not show whether there are any.
+const drainTime = 400 * time.Millisecond
+
 func (r *replacement) endPause() { r.longestPause = max(r.longestPause, time.Since(r.pausedAt)) }
 
 const (
@@ -82,6 +85,7 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 		}
 		known[node] = lists
 	}
+	_ = wake.Sleep(ctx, drainTime-time.Since(r.pausedAt)) // the next request checks ctx
 	hold.releaseAfter(longestHold)
 	owned, err := cluster.Stop(ctx, r.Self, func() error { return r.stopJava(ctx) })
 	if err := r.stopIfForced(ctx, err); err != nil {
@@ -143,8 +147,6 @@ func (r *replacement) awaitRing(ctx context.Context) error {
 }
 
 const (
-	// drainTime is how long no write must complete in the pause. Java does not show whether any are still in progress.
-	drainTime = 400 * time.Millisecond
 	// pauseBudget limits the final sync and its check. A write that a Nactor node forwards waits up to 5 s.
 	pauseBudget = 4 * time.Second
 	// forcedPauseBudget replaces it with --force, whose alternative is to lose writes.
