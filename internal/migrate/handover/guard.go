@@ -205,8 +205,8 @@ func Leased(lists distro.Datums) distro.Datums {
 }
 
 // PrepareForJava prepares the Java nodes for one that may start in place of this stopping node. That
-// one loads their lists, and no Nactor node may be left to guard them.
-func (g *Guard) PrepareForJava(ctx context.Context) error {
+// one loads their lists, and no Nactor node may be left to guard them. startsPaused says that it will expire nothing.
+func (g *Guard) PrepareForJava(ctx context.Context, startsPaused bool) error {
 	m := g.Mirror()
 	if m == nil {
 		return nil
@@ -216,8 +216,9 @@ func (g *Guard) PrepareForJava(ctx context.Context) error {
 	var errs []error
 	for _, peer := range g.Peers() {
 		if peer.Kind == mixed.Java && len(peer.Members) > 0 {
-			errs = append(errs, g.Client.Node(peer.Address).Put(ctx,
-				Leased(notOwned(m, peer.Ring, peer.Address))))
+			lists := notOwned(m, peer.Ring, peer.Address)
+			maps.DeleteFunc(lists, func(_ naming.Key, list []distro.Instance) bool { return startsPaused && isOffline(list) })
+			errs = append(errs, g.Client.Node(peer.Address).Put(ctx, Leased(lists)))
 		}
 	}
 	return errors.Join(errs...)

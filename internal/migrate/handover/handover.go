@@ -103,7 +103,7 @@ func (c *Cluster) RefreshMoving(ctx context.Context, current, next distro.Ring) 
 	for _, d := range moving {
 		count += len(d)
 	}
-	if err := c.send(ctx, moving); err != nil || count == 0 {
+	if err := c.send(ctx, moving, current); err != nil || count == 0 {
 		return count, err
 	}
 	_, err = c.sendLateChanges(ctx, all, current, next) // the lists may have overwritten newer ones
@@ -145,9 +145,38 @@ func movedLists(all distro.Datums, current, next distro.Ring) map[string]distro.
 	return out
 }
 
-// send sends each node its lists. The map is keyed by address.
-func (c *Cluster) send(ctx context.Context, lists map[string]distro.Datums) error {
+// send sends each node its lists. The map is keyed by address. Those in serving may have subscribers.
+func (c *Cluster) send(ctx context.Context, lists map[string]distro.Datums, serving distro.Ring) error {
 	return parallel(slices.Collect(maps.Keys(lists)), func(_ int, address string) error {
-		return c.Client.Node(address).Send(ctx, lists[address])
+		node := c.Client.Node(address)
+		if slices.Contains(serving, address) {
+			dropKnownOffline(ctx, node, lists[address])
+		}
+		return node.Send(ctx, lists[address])
+	})
+}
+
+// dropKnownOffline deletes the [isOffline] lists from d that a node has already, if it is paused.
+func dropKnownOffline(ctx context.Context, node *distro.Node, d distro.Datums) {
+	offline := slices.DeleteFunc(slices.Collect(maps.Keys(d)), func(k naming.Key) bool { return !isOffline(d[k]) })
+	if len(offline) == 0 {
+		return
+	}
+	if switches, err := node.Switches(ctx); err != nil || !distro.Paused(switches) {
+		return
+	}
+	held, _ := node.Datum(ctx, offline...) // or all are sent
+	for k, list := range held {
+		if distro.Checksum(list) == distro.Checksum(d[k]) {
+			delete(d, k)
+		}
+	}
+}
+
+// isOffline reports whether subscribers see a list as empty, and its heartbeats arrive within a pause. Such a list is
+// better not resent: Java would push it, and a 1.4 client would then ignore its next poll, which is a minute later.
+func isOffline(list []distro.Instance) bool {
+	return !slices.ContainsFunc(list, func(in distro.Instance) bool {
+		return in.Enabled || naming.BeatInterval(naming.MetadataOf(in.Metadata)) > naming.DefaultBeatInterval
 	})
 }

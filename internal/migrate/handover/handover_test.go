@@ -152,6 +152,42 @@ func TestRefreshMoving(t *testing.T) {
 	})
 }
 
+// Java would push the list as empty, which delays its 1.4 subscribers.
+func TestOfflineListIsResentOnlyIfItCouldExpire(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		params         string
+		paused, resent bool
+	}{
+		"offline":         {"&enabled=false", true, false},
+		"online":          {"", true, true},
+		"not paused":      {"&enabled=false", false, true},
+		"rare heartbeats": {"&enabled=false&metadata=preserved.heart.beat.interval%3D10000", true, true},
+	} {
+		distrosim.Run(t, func(t *distrosim.T) {
+			nodes, c := clusterOf(t, distrotest.NoExpiry)
+			register(t, nodes[0].Address, "s", tt.params)
+			proctest.Eventually(t, time.Minute, "all nodes have the service", func() bool {
+				return !slices.ContainsFunc(nodes, func(n *distrotest.Node) bool { return len(n.Datums()) == 0 })
+			})
+			k, now := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}, distro.NewRing(c.Nodes...)
+			if tt.paused {
+				proctest.Require(t, c.PauseOthers(t.Context(), now.Owner(k)))
+			}
+			resent := false
+			c.Client.HTTP = t.Intercept(func(r *http.Request) error {
+				if r.Method == http.MethodPut {
+					resent = true
+				}
+				return nil
+			})
+			if _, err := c.RefreshMoving(t.Context(), now, now.Without(now.Owner(k))); err != nil || resent != tt.resent {
+				t.Errorf("%s: resent: %t, %v", name, resent, err)
+			}
+		})
+	}
+}
+
 // Changes that a node has not pushed yet are not lost when it is stopped.
 func TestSendChanged(t *testing.T) {
 	t.Parallel()

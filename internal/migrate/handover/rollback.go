@@ -88,7 +88,7 @@ func (c *Cluster) Join(ctx context.Context, address string) (accepting time.Time
 	}
 	maps.Copy(own, moving[address])
 	moving[address] = own
-	if err := c.send(ctx, moving); err != nil {
+	if err := c.send(ctx, moving, current); err != nil {
 		return accepting, err
 	}
 	// From here until the others learn of the new node, two nodes accept writes to the same service.

@@ -92,6 +92,21 @@ func EndStop(home string) error { return remove(home, stopMarker) }
 // holdMarker exists while the home's Java node may have been made to reject configs.
 const holdMarker = "data/java-rejecting-configs"
 
+// returnMarker tells a stopping server that nactor upgrade return will start Java.
+const returnMarker = "data/returning"
+
+// AnnounceReturn marks the home until withdraw is called, or for a minute if the caller is killed.
+func AnnounceReturn(home string) (withdraw func()) {
+	_ = os.WriteFile(filepath.Join(home, returnMarker), nil, 0o644) // or the server prepares for a manual downgrade
+	return func() { _ = remove(home, returnMarker) }
+}
+
+// ReturnAnnounced reports whether [AnnounceReturn] is in effect.
+func ReturnAnnounced(home string) bool {
+	info, err := os.Stat(filepath.Join(home, returnMarker))
+	return err == nil && time.Since(info.ModTime()) < time.Minute
+}
+
 // BeginHold marks the home until [EndHold].
 func BeginHold(home string) error { return os.WriteFile(filepath.Join(home, holdMarker), nil, 0o644) }
 

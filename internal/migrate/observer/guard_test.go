@@ -7,8 +7,10 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/mixed"
+	"nactor/internal/naming"
 	"nactor/test/harness/distrosim"
 	"nactor/test/harness/distrotest"
+	"nactor/test/harness/proctest"
 )
 
 // startGuarded starts two Java nodes with some services, and an observer that mirrors them.
@@ -42,6 +44,26 @@ func sinceLastBeat(n *distrotest.Node, ring distro.Ring) (newestOwned, oldestOth
 	return newestOwned, oldestOther
 }
 
+// A node that starts paused needs no lease for offline instances.
+func TestGuardLeasesOfflineInstances(t *testing.T) {
+	t.Parallel()
+	distrosim.Run(t, func(t *distrosim.T) {
+		o, nodes := startGuarded(t)
+		proctest.Require(t, proctest.OK(t.Send(nodes[0].Address, "POST", "/nacos/v1/ns/instance?serviceName=off&ip=127.0.0.9&port=80&enabled=false")))
+		k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "off"}
+		eventually(t, "all have it", func() bool {
+			return nodes[0].Datums()[k] != nil && nodes[1].Datums()[k] != nil && o.CompleteMirror().Datums()[k] != nil
+		})
+		for _, startsPaused := range []bool{true, false} {
+			proctest.Require(t, o.guard.PrepareForJava(t.Context(), startsPaused))
+			leased := max(nodes[0].Datums()[k][0].LastBeat, nodes[1].Datums()[k][0].LastBeat) > time.Now().UnixMilli()
+			if leased == startsPaused {
+				t.Errorf("starts paused: %t; leased: %t", startsPaused, leased)
+			}
+		}
+	})
+}
+
 // When a Java node stops, the other gets fresh timeouts for the services that it takes over.
 func TestGuardRefreshes(t *testing.T) {
 	t.Parallel()
@@ -54,7 +76,7 @@ func TestGuardRefreshes(t *testing.T) {
 		if _, other := sinceLastBeat(survivor, ring); other < age {
 			t.Error("lists were resent in a settled cluster")
 		}
-		if err := o.guard.PrepareForJava(t.Context()); err != nil {
+		if err := o.guard.PrepareForJava(t.Context(), false); err != nil {
 			t.Fatal(err)
 		}
 		if owned, other := sinceLastBeat(survivor, ring); owned < age || other >= 0 {

@@ -157,6 +157,7 @@ func (r *rollback) stop(ctx context.Context) (string, error) {
 	if r.JavaProc != nil {
 		return "already stopped", nil
 	}
+	defer javahome.AnnounceReturn(r.Home)()
 	if len(r.nactor) == 1 && r.isMember() {
 		// In a cluster of two, the remaining Nactor node would lose its quorum, and no node could
 		// join it again. So this node is removed while it is still running. It exits either on
