@@ -204,9 +204,9 @@ func Leased(lists distro.Datums) distro.Datums {
 	return lists.WithLastBeat(time.Now().Add(startupLease).UnixMilli())
 }
 
-// PrepareForJava prepares the Java nodes for one that may start in place of this stopping node. That
+// PrepareForJava prepares the Java nodes for one that may start in place of this stopping node, at self. That
 // one loads their lists, and no Nactor node may be left to guard them. startsPaused says that it will expire nothing.
-func (g *Guard) PrepareForJava(ctx context.Context, startsPaused bool) error {
+func (g *Guard) PrepareForJava(ctx context.Context, self string, startsPaused bool) error {
 	m := g.Mirror()
 	if m == nil {
 		return nil
@@ -216,8 +216,10 @@ func (g *Guard) PrepareForJava(ctx context.Context, startsPaused bool) error {
 	var errs []error
 	for _, peer := range g.Peers() {
 		if peer.Kind == mixed.Java && len(peer.Members) > 0 {
-			lists := notOwned(m, peer.Ring, peer.Address)
-			maps.DeleteFunc(lists, func(_ naming.Key, list []distro.Instance) bool { return startsPaused && isOffline(list) })
+			lists, next := notOwned(m, peer.Ring, peer.Address), distro.NewRing(append([]string{self}, peer.Ring...)...)
+			maps.DeleteFunc(lists, func(k naming.Key, list []distro.Instance) bool {
+				return startsPaused && isOffline(list) && next.Owner(k) != peer.Address // the command may die before it pauses the peer
+			})
 			errs = append(errs, g.Client.Node(peer.Address).Put(ctx, Leased(lists)))
 		}
 	}

@@ -177,6 +177,7 @@ func dropKnownOffline(ctx context.Context, node *distro.Node, d distro.Datums) {
 // better not resent: Java would push it, and a 1.4 client would then ignore its next poll, which is a minute later.
 func isOffline(list []distro.Instance) bool {
 	return !slices.ContainsFunc(list, func(in distro.Instance) bool {
-		return in.Enabled || naming.BeatInterval(naming.MetadataOf(in.Metadata)) > naming.DefaultBeatInterval
+		md := naming.MetadataOf(in.Metadata)
+		return in.Enabled || naming.BeatInterval(md) > naming.DefaultBeatInterval || naming.DeleteTimeout(md) > naming.DefaultDeleteTimeout
 	})
 }

@@ -161,6 +161,7 @@ func TestOfflineListIsResentOnlyIfItCouldExpire(t *testing.T) {
 	}{
 		"offline":         {"&enabled=false", true, false},
 		"online":          {"", true, true},
+		"long timeout":    {"&enabled=false&metadata=preserved.ip.delete.timeout%3D120000", true, true},
 		"not paused":      {"&enabled=false", false, true},
 		"rare heartbeats": {"&enabled=false&metadata=preserved.heart.beat.interval%3D10000", true, true},
 	} {

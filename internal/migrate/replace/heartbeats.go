@@ -35,6 +35,14 @@ func resume(ctx context.Context, java *handover.Cluster) error {
 	return err
 }
 
+// allowHeartbeats precedes a resume after a failure, when services may just have moved. It is short, because
+// the nodes may reject writes meanwhile.
+func allowHeartbeats(ctx context.Context, java *handover.Cluster) {
+	ctx, cancel := context.WithTimeout(ctx, heartbeatGrace)
+	defer cancel()
+	_, _ = awaitHeartbeats(ctx, java) // the resume reports a node that is down
+}
+
 // awaitHeartbeats waits until every live instance has sent a heartbeat to the Java node that owns
 // it.
 func awaitHeartbeats(ctx context.Context, java *handover.Cluster) (result string, err error) {

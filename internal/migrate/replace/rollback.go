@@ -132,6 +132,7 @@ func (r *rollback) cleanUp(ctx context.Context) {
 		r.javaServes, r.javaLeads = false, false
 		if r.pid != 0 { // after a restart, it would serve what little it has
 			r.KeepJavaStopped()
+			allowHeartbeats(ctx, r.serving())
 		}
 	} else {
 		fmt.Fprintln(r.Out, "\nCleaning up. This may take a minute; do not interrupt it.")

@@ -167,6 +167,7 @@ func (r *replacement) finishStop(ctx context.Context) error {
 	if err := r.survey(ctx); err != nil {
 		return err
 	}
+	allowHeartbeats(ctx, r.others())
 	if err := resume(ctx, r.others()); err != nil {
 		return err
 	}
