@@ -391,7 +391,7 @@ scene_compare() {
 }
 
 # The log goes through the script if Nacos's pods cannot connect to Nactor's. Of the lines while follow-log starts, it has
-# only disconnects. A rerun sends the same follow-log what it has missed.
+# no deregistration. A rerun sends the same follow-log what it has missed.
 # shellcheck disable=SC2317,SC2030,SC2034
 scene_log() (
     borrow to_ips mark_log advance_mark send_log whole_lines running_follow_log prepare_move empty_nacos

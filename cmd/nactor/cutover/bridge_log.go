@@ -99,6 +99,7 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 	defer ticker.Stop()
 	due := map[registrant]time.Time{}
 	gone := map[registrant]bool{} // every node logs a deregistration
+	late := map[registrant]bool{} // it has registered since the log began
 	closed := map[string]bool{}   // by client ID
 	for {
 		select {
@@ -111,6 +112,7 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 				r := registrant{naming.Key{Namespace: m[1], Group: m[2], Name: m[3]}, m[4]}
 				delete(due, r)
 				delete(gone, r)
+				late[r] = true
 			} else if m := disconnectLine.FindStringSubmatch(line); m != nil {
 				closed[m[1]] = true
 			}
@@ -124,7 +126,7 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 					continue
 				}
 				gone[r] = true
-				for _, addr := range endedWith(r, gone, closed, registered, listed) {
+				for _, addr := range endedWith(r, late[r], gone, closed, registered, listed) {
 					in := &naming.Instance{IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster, Ephemeral: true}
 					writes.start(r.service, in, func() error {
 						ctx, cancel := context.WithTimeout(ctx, deregisterTimeout)
@@ -138,8 +140,8 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 }
 
 // endedWith returns the addresses that no client has once r is gone. An unknown client is taken to have
-// replaced the closed connections from its IP address.
-func endedWith(r registrant, gone map[registrant]bool, closed map[string]bool, registered, listed nacosclient.Registered) (ended []naming.Addr) {
+// replaced the closed connections from its IP address. If it is late and has replaced none, it is new, and not listed.
+func endedWith(r registrant, late bool, gone map[registrant]bool, closed map[string]bool, registered, listed nacosclient.Registered) (ended []naming.Addr) {
 	service, known := registered[r.service], false
 	for addr, clients := range service {
 		if !slices.Contains(clients, r.client) {
@@ -150,21 +152,18 @@ func endedWith(r registrant, gone map[registrant]bool, closed map[string]bool, r
 			ended = append(ended, addr)
 		}
 	}
+	reconnected := func(client string) bool { return !known && closed[client] && sourceOf(client) == sourceOf(r.client) }
 	if ended == nil {
 		for addr := range listed[r.service] {
 			if canonicalIP(addr.IP) == sourceOf(r.client) {
 				ended = append(ended, addr)
 			}
 		}
-		// A 1.x client may have moved already, and is in neither the log nor registered.
-		if len(ended) != 1 || slices.ContainsFunc(listed[r.service][ended[0]], nacosclient.SendsHeartbeats) {
+		if len(ended) != 1 || late && !known && !slices.ContainsFunc(service[ended[0]], reconnected) {
 			return nil
 		}
 	}
-	remains := func(client string) bool {
-		reconnected := !known && closed[client] && sourceOf(client) == sourceOf(r.client)
-		return !reconnected && !gone[registrant{r.service, client}]
-	}
+	remains := func(client string) bool { return !reconnected(client) && !gone[registrant{r.service, client}] }
 	return slices.DeleteFunc(ended, func(addr naming.Addr) bool {
 		for other, clients := range service {
 			if other.IP == addr.IP && other.Port == addr.Port && slices.ContainsFunc(clients, remains) { // a deregistration ends all clusters

@@ -50,11 +50,10 @@ func TestLogServerPassesOnLinesWhileTheRequestLasts(t *testing.T) {
 func TestFollowLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		listed := nacosclient.Registered{}
-		for _, name := range []string{"ended", "updated", "twice", "foreign", "heartbeats", "repeated", "reconnected", "neighbor", "moved"} {
+		for _, name := range []string{"ended", "updated", "twice", "foreign", "heartbeats", "repeated", "reconnected", "neighbor", "new"} {
 			listed[naming.Key{Namespace: "public", Group: "g", Name: name}] = map[naming.Addr][]string{{IP: "127.0.0.1", Port: 80}: nil, {IP: "127.0.0.2", Port: 81}: nil}
 		}
 		listed[naming.Key{Namespace: "public", Group: "g", Name: "twice"}][naming.Addr{IP: "127.0.0.1", Port: 82}] = nil
-		listed[naming.Key{Namespace: "public", Group: "g", Name: "moved"}][naming.Addr{IP: "127.0.0.1", Port: 80}] = []string{"127.0.0.1:80#true"}
 		const client, behindNAT = "1700000000000_127.0.0.1_50000", "1700000000000_127.0.0.4_50000"
 		const closed = "1600000000000_127.0.0.1_40000"
 		registered := nacosclient.Registered{{Namespace: "public", Group: "g", Name: "foreign"}: {
@@ -71,12 +70,12 @@ func TestFollowLog(t *testing.T) {
 		go func() {
 			log <- "INFO Client connection " + closed + " disconnect, remove instances and subscribers\n"
 			for _, e := range [][]any{
-				{"change", "ended", client}, {"remove", "ended", client}, {"remove", "updated", client}, {"change", "updated", client},
+				{"remove", "ended", client}, {"remove", "updated", client}, {"change", "updated", client},
 				{"remove", "twice", client}, {"remove", "foreign", "1700000000000_127.0.0.3_50000"}, {"remove", "heartbeats", "127.0.0.1:80#true"},
 				{"remove", "foreign", client}, {"remove", "foreign", behindNAT}, {"remove", "foreign", client},
 				{"remove", "repeated", client}, {"change", "reconnected", client}, {"remove", "reconnected", client}, {"remove", "repeated", client},
-				{"change", "ended", client}, {"remove", "ended", client}, {"change", "neighbor", client}, {"remove", "neighbor", client},
-				{"remove", "moved", client},
+				{"change", "repeated", client}, {"remove", "repeated", client}, {"remove", "neighbor", client},
+				{"change", "new", client}, {"remove", "new", client},
 			} {
 				log <- fmt.Sprintf("INFO Client %s for service Service{namespace='public', group='g', name='%s', ephemeral=true, revision=3}, %s\n", e...)
 				time.Sleep(updateTime * 2 / 3)
@@ -91,7 +90,7 @@ func TestFollowLog(t *testing.T) {
 			}
 			return nil
 		}, func(err error) { t.Error(err) })
-		if want := []string{"ended 80", "ended 80", "foreign 81", "repeated 81", "reconnected 80", "ended 80"}; !slices.Equal(attempts, want) {
+		if want := []string{"ended 80", "ended 80", "foreign 81", "repeated 81", "reconnected 80", "repeated 81"}; !slices.Equal(attempts, want) {
 			t.Errorf("got %q, want %q", attempts, want)
 		}
 	})
