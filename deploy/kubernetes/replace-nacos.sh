@@ -549,12 +549,12 @@ in_nacos_pods() {
 NAMING_LOG=/home/nacos/logs/naming-server.log
 mark_log() { in_nacos_pods "wc -c <$NAMING_LOG >$NAMING_LOG.mark; : >$NAMING_LOG.kept" cat; }
 
-# advance_mark [:PORT/PATH] skips the deregistrations so far, and saves who gets the rest. A command must get
-# none from before it has read the instances: it would end another one at that IP address.
+# advance_mark [:PORT/PATH] skips the lines so far but for disconnects, and saves who gets the rest. A command must get
+# no deregistration from before it has read the instances: it would end another one at that IP address.
 advance_mark() {
     sleep 2 # for the other nodes to log it too
     in_nacos_pods "from=\$(cat $NAMING_LOG.mark); wc -c <$NAMING_LOG >$NAMING_LOG.mark; echo ${1:-} >$NAMING_LOG.target
-        tail -c +\$from $NAMING_LOG | grep -E 'Client (change|connection .* disconnect)' >$NAMING_LOG.kept" cat
+        tail -c +\$from $NAMING_LOG | grep 'Client connection .* disconnect' >$NAMING_LOG.kept" cat
 }
 
 # send_log :PORT/PATH sends it from the mark on to a command in Nactor's pod. Nacos's pods do that alone, if they may connect.

@@ -159,6 +159,13 @@ at_nacos_0() { server=$(kubectl get pod nacos-0 -o 'jsonpath={.status.podIP}') a
 nacos_has() { at_nacos_0 GET '/ns/operator/switches?' | jq -e "$1" >/dev/null; }
 nactor_counts() { server=nactor api GET "/ns/instance/list?serviceName=$1" | jq -e ".hosts | length == $2"; }
 logged_removal() { echo "INFO Client remove for service Service{namespace='public', group='DEFAULT_GROUP', name='$1', ephemeral=true, revision=3}, 1700000000000_127.0.0.1_50000"; }
+# without_clients COMMAND... keeps follow-log from reading Nacos's clients, which do not include the logged one.
+# shellcheck disable=SC2317
+without_clients() (
+    kubectl() { if [[ $* = *'follow-log "$@"'* ]]; then command kubectl "${@/%:8848/:1}"; else command kubectl "$@"; fi; }
+    export -f kubectl
+    "$@"
+)
 have_left_nactor() {
     kubectl exec nactor-0 -- curl -fsS "localhost:8848/nacos/v2/ns/client/list?accessToken=$TOKEN" | jq -e 'all(.data[]; endswith("#true") | not)'
 }
@@ -202,10 +209,9 @@ scene_replace() {
     rm want
     api PUT '/ns/instance?serviceName=orders&ip=127.0.0.1&port=3&weight=7' >/dev/null
     expect "1=5 3=7"
-    # At Nacos, it would belong to a 1.x client, which the logged one cannot deregister.
-    server=nactor api POST '/ns/instance?serviceName=leaving&ip=127.0.0.1&port=9&metadata=preserved.heart.beat.timeout=600000,preserved.ip.delete.timeout=600000' >/dev/null
+    api POST '/ns/instance?serviceName=leaving&ip=127.0.0.1&port=9&metadata=preserved.heart.beat.timeout=600000,preserved.ip.delete.timeout=600000' >/dev/null
     eventually nactor_counts leaving 1
-    interrupt_all switch 'moving the clients' nacos_has '.limitedUrlMap != {}'
+    without_clients interrupt_all switch 'moving the clients' nacos_has '.limitedUrlMap != {}'
     eventually nacos_has '.pushEnabled | not' # the shell in the pod goes on alone
     logged_removal leaving | kubectl exec -i nacos-1 -- sh -c 'cat >>logs/naming-server.log'
     eventually nactor_counts leaving 0 # and so does the log

@@ -88,8 +88,8 @@ const (
 )
 
 // FollowLog passes on what 2.x clients deregister at a Nacos whose lists are frozen, until ctx is done. The log
-// names only the client. If registered, which is from Nacos and may be nil, does not have that, its IP address must
-// be that of exactly one of the service's listed instances. So the log must have no deregistration from before listed was read.
+// names only the client. If registered, which is from Nacos, is nil, its IP address must be that of exactly one of the
+// service's listed instances. So the log must have no deregistration from before listed was read.
 func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosclient.Registered,
 	deregister func(context.Context, naming.Key, *naming.Instance) error, warn func(error),
 ) {
@@ -99,7 +99,6 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 	defer ticker.Stop()
 	due := map[registrant]time.Time{}
 	gone := map[registrant]bool{} // every node logs a deregistration
-	late := map[registrant]bool{} // it has registered since the log began
 	closed := map[string]bool{}   // by client ID
 	for {
 		select {
@@ -112,7 +111,6 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 				r := registrant{naming.Key{Namespace: m[1], Group: m[2], Name: m[3]}, m[4]}
 				delete(due, r)
 				delete(gone, r)
-				late[r] = true
 			} else if m := disconnectLine.FindStringSubmatch(line); m != nil {
 				closed[m[1]] = true
 			}
@@ -126,7 +124,7 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 					continue
 				}
 				gone[r] = true
-				for _, addr := range endedWith(r, late[r], gone, closed, registered, listed) {
+				for _, addr := range endedWith(r, gone, closed, registered, listed) {
 					in := &naming.Instance{IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster, Ephemeral: true}
 					writes.start(r.service, in, func() error {
 						ctx, cancel := context.WithTimeout(ctx, deregisterTimeout)
@@ -140,8 +138,8 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 }
 
 // endedWith returns the addresses that no client has once r is gone. An unknown client is taken to have
-// replaced the closed connections from its IP address. If it is late and has replaced none, it is new, and not listed.
-func endedWith(r registrant, late bool, gone map[registrant]bool, closed map[string]bool, registered, listed nacosclient.Registered) (ended []naming.Addr) {
+// replaced the closed connections from its IP address. If it has replaced none, the instance there is a neighbor's.
+func endedWith(r registrant, gone map[registrant]bool, closed map[string]bool, registered, listed nacosclient.Registered) (ended []naming.Addr) {
 	service, known := registered[r.service], false
 	for addr, clients := range service {
 		if !slices.Contains(clients, r.client) {
@@ -159,7 +157,10 @@ func endedWith(r registrant, late bool, gone map[registrant]bool, closed map[str
 				ended = append(ended, addr)
 			}
 		}
-		if len(ended) != 1 || late && !known && !slices.ContainsFunc(service[ended[0]], reconnected) {
+		if len(ended) != 1 || slices.ContainsFunc(listed[r.service][ended[0]], nacosclient.SendsHeartbeats) { // a 1.x client that has moved
+			return nil
+		}
+		if registered != nil && !known && !slices.ContainsFunc(service[ended[0]], reconnected) {
 			return nil
 		}
 	}

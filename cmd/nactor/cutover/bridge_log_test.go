@@ -48,50 +48,65 @@ func TestLogServerPassesOnLinesWhileTheRequestLasts(t *testing.T) {
 }
 
 func TestFollowLog(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		listed := nacosclient.Registered{}
-		for _, name := range []string{"ended", "updated", "twice", "foreign", "heartbeats", "repeated", "reconnected", "neighbor", "new"} {
-			listed[naming.Key{Namespace: "public", Group: "g", Name: name}] = map[naming.Addr][]string{{IP: "127.0.0.1", Port: 80}: nil, {IP: "127.0.0.2", Port: 81}: nil}
-		}
-		listed[naming.Key{Namespace: "public", Group: "g", Name: "twice"}][naming.Addr{IP: "127.0.0.1", Port: 82}] = nil
-		const client, behindNAT = "1700000000000_127.0.0.1_50000", "1700000000000_127.0.0.4_50000"
-		const closed = "1600000000000_127.0.0.1_40000"
-		registered := nacosclient.Registered{{Namespace: "public", Group: "g", Name: "foreign"}: {
-			{IP: "127.0.0.2", Port: 81}: {behindNAT, client}, {IP: "127.0.0.1", Port: 80}: {behindNAT},
-			{IP: "127.0.0.1", Port: 80, Cluster: "other"}: {"alive"},
-		}, {Namespace: "public", Group: "g", Name: "repeated"}: {
-			{IP: "127.0.0.2", Port: 81}: {client},
-		}, {Namespace: "public", Group: "g", Name: "reconnected"}: {
-			{IP: "127.0.0.1", Port: 80}: {closed},
-		}, {Namespace: "public", Group: "g", Name: "neighbor"}: {
-			{IP: "127.0.0.1", Port: 80}: {"1600000000000_127.0.0.1_40001"},
-		}}
-		log := make(chan string)
-		go func() {
-			log <- "INFO Client connection " + closed + " disconnect, remove instances and subscribers\n"
-			for _, e := range [][]any{
-				{"remove", "ended", client}, {"remove", "updated", client}, {"change", "updated", client},
+	key := func(name string) naming.Key { return naming.Key{Namespace: "public", Group: "g", Name: name} }
+	own, other := naming.Addr{IP: "127.0.0.1", Port: 80}, naming.Addr{IP: "127.0.0.2", Port: 81}
+	listed := nacosclient.Registered{}
+	for _, name := range []string{"ended", "updated", "twice", "foreign", "heartbeats", "repeated", "reconnected", "neighbor", "moved", "moving"} {
+		listed[key(name)] = map[naming.Addr][]string{own: nil, other: nil}
+	}
+	listed[key("twice")][naming.Addr{IP: "127.0.0.1", Port: 82}] = nil
+	listed[key("moved")][own] = []string{"127.0.0.1:80#true"}
+	const client, behindNAT = "1700000000000_127.0.0.1_50000", "1700000000000_127.0.0.4_50000"
+	const closed = "1600000000000_127.0.0.1_40000"
+	for name, tt := range map[string]struct {
+		registered nacosclient.Registered
+		log        [][]any
+		want       []string // the first attempt fails
+	}{
+		"by IP address": {
+			log: [][]any{
+				{"change", "ended", client}, {"remove", "ended", client}, {"remove", "updated", client}, {"change", "updated", client},
 				{"remove", "twice", client}, {"remove", "foreign", "1700000000000_127.0.0.3_50000"}, {"remove", "heartbeats", "127.0.0.1:80#true"},
+				{"remove", "moved", client}, {"change", "ended", client}, {"remove", "ended", client},
+			},
+			want: []string{"ended 80", "ended 80", "ended 80"},
+		},
+		"by Nacos's clients": {
+			registered: nacosclient.Registered{
+				key("foreign"):     {other: {behindNAT, client}, own: {behindNAT}, {IP: "127.0.0.1", Port: 80, Cluster: "other"}: {"alive"}},
+				key("repeated"):    {other: {client}},
+				key("reconnected"): {own: {closed}},
+				key("neighbor"):    {own: {"1600000000000_127.0.0.1_40001"}},
+			},
+			log: [][]any{
 				{"remove", "foreign", client}, {"remove", "foreign", behindNAT}, {"remove", "foreign", client},
+				{"change", "neighbor", client}, {"remove", "neighbor", client}, {"remove", "moving", client},
 				{"remove", "repeated", client}, {"change", "reconnected", client}, {"remove", "reconnected", client}, {"remove", "repeated", client},
-				{"change", "repeated", client}, {"remove", "repeated", client}, {"remove", "neighbor", client},
-				{"change", "new", client}, {"remove", "new", client},
-			} {
-				log <- fmt.Sprintf("INFO Client %s for service Service{namespace='public', group='g', name='%s', ephemeral=true, revision=3}, %s\n", e...)
-				time.Sleep(updateTime * 2 / 3)
+			},
+			want: []string{"foreign 81", "foreign 81", "repeated 81", "reconnected 80"},
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			log := make(chan string)
+			go func() {
+				log <- "INFO Client connection " + closed + " disconnect, remove instances and subscribers\n"
+				for _, e := range tt.log {
+					log <- fmt.Sprintf("INFO Client %s for service Service{namespace='public', group='g', name='%s', ephemeral=true, revision=3}, %s\n", e...)
+					time.Sleep(updateTime * 2 / 3)
+				}
+			}()
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			var attempts []string
+			FollowLog(ctx, log, tt.registered, listed, func(_ context.Context, key naming.Key, in *naming.Instance) error {
+				if attempts = append(attempts, fmt.Sprint(key.Name, " ", in.Port)); len(attempts) == 1 {
+					return errors.New("unavailable")
+				}
+				return nil
+			}, func(err error) { t.Error(err) })
+			if !slices.Equal(attempts, tt.want) {
+				t.Errorf("%s: got %q, want %q", name, attempts, tt.want)
 			}
-		}()
-		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-		defer cancel()
-		var attempts []string
-		FollowLog(ctx, log, registered, listed, func(_ context.Context, key naming.Key, in *naming.Instance) error {
-			if attempts = append(attempts, fmt.Sprint(key.Name, " ", in.Port)); len(attempts) == 1 {
-				return errors.New("unavailable")
-			}
-			return nil
-		}, func(err error) { t.Error(err) })
-		if want := []string{"ended 80", "ended 80", "foreign 81", "repeated 81", "reconnected 80", "repeated 81"}; !slices.Equal(attempts, want) {
-			t.Errorf("got %q, want %q", attempts, want)
-		}
-	})
+		})
+	}
 }
