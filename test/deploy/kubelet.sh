@@ -213,7 +213,8 @@ scene_replace() {
     eventually nactor_counts leaving 1
     without_clients interrupt_all switch 'moving the clients' nacos_has '.limitedUrlMap != {}'
     eventually nacos_has '.pushEnabled | not' # the shell in the pod goes on alone
-    logged_removal leaving | kubectl exec -i nacos-1 -- sh -c 'cat >>logs/naming-server.log'
+    # shellcheck disable=SC2016
+    kubectl exec nacos-1 -- sh -c 'echo "$1" >>logs/naming-server.log' - "$(logged_removal leaving)"
     eventually nactor_counts leaving 0 # and so does the log
     replace switch 2>replace.out
     saw_no 'failed|wrong'
