@@ -169,14 +169,30 @@ func (rp *Manager) leave(ctx context.Context) {
 // AwaitRemoval keeps a node that has left in the quorum until it has lost its vote, if it will. Nodes
 // that stop together, as pods do in a rollback, could otherwise take the quorum with them.
 func (rp *Manager) AwaitRemoval(ctx context.Context) {
-	if rp.cfg.MinVoters == 0 || rp.dir.Gossip() == nil {
+	if rp.dir.Gossip() == nil {
 		return
+	}
+	if rp.stopsWithAnother() { // StopVoting may not have known that, and have counted the other's member list
+		ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+		defer cancel()
+		rp.leaveIfUnlisted(ctx)
 	}
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	for rp.clusterState().DropsOnStop(rp.dir.ID, rp.dir.Addr) && wake.Sleep(ctx, 100*time.Millisecond) == nil {
+	for rp.cfg.MinVoters > 0 && rp.clusterState().DropsOnStop(rp.dir.ID, rp.dir.Addr) && wake.Sleep(ctx, 100*time.Millisecond) == nil {
 		rp.raft.TransferLeadership() // Run has ended, so this node would remove no one
 	}
+}
+
+// stopsWithAnother reports whether this node is still a voter, and another voter is stopping too.
+func (rp *Manager) stopsWithAnother() bool {
+	var self, other bool
+	for _, v := range rp.voters() {
+		m := rp.dir.Members().Find(v.ID)
+		self = self || v.ID == rp.dir.ID
+		other = other || v.ID != rp.dir.ID && m != nil && m.State == cluster.Leaving
+	}
+	return self && other
 }
 
 // clusterState returns the input for decisions about the raft configuration.

@@ -10,6 +10,7 @@ import (
 
 	"nactor/cmd/nactor/exit"
 	"nactor/persistence/quorum"
+	"nactor/test/harness/simnet"
 	"nactor/test/harness/tier"
 )
 
@@ -207,8 +208,14 @@ func TestScaleInByLists(t *testing.T) {
 		w.awaitVoters(2*time.Second, threeNodes...)
 		relist("a", "a")
 		var stops sync.WaitGroup
+		for _, name := range []string{"b", "c"} { // each hears only late that the other one stops too
+			for _, other := range w.others(name) {
+				w.net.Block(other, name, simnet.GossipPort, simnet.Discard)
+			}
+		}
 		stops.Go(w.node("b").leave)
 		stops.Go(w.node("c").leave)
+		w.healAfter(150 * time.Millisecond)
 		stops.Wait()
 		relist("a", "a")
 		w.expectWritable()
