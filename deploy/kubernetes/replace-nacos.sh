@@ -894,7 +894,7 @@ hand_over_input() {
     advance_mark
     send_log "$log"
     point nacos "$nacos"
-    echo
+    (echo) || true # in a rerun, the command may have finished without it
     say "moving the clients" || true # the terminal may be closed
     exec 2>/dev/null
     unready=$(pods "$name" | jq -r '.items[] | select(all(.status.conditions[]?; .type != "Ready" or .status != "True")) | .metadata.name') || true
