@@ -190,7 +190,8 @@ func (rp *Manager) stopsWithAnother() bool {
 	for _, v := range rp.voters() {
 		m := rp.dir.Members().Find(v.ID)
 		self = self || v.ID == rp.dir.ID
-		other = other || v.ID != rp.dir.ID && m != nil && m.State == cluster.Leaving
+		leaving := m != nil && m.State == cluster.Leaving
+		other = other || (leaving && v.ID != rp.dir.ID)
 	}
 	return self && other
 }
