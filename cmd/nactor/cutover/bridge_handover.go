@@ -61,6 +61,9 @@ const (
 	switchTimeout = 10 * time.Second
 	// switchLag is how much later it may switch for other machines.
 	switchLag = 5 * time.Second
+	// rerunLag replaces it if the load balancer had switched before Ready, which says nothing about the caller:
+	// it may still be starting to send the log.
+	rerunLag = 30 * time.Second
 	// leaveTimeout is when Nactor has ended the connections that it has sent away. Some SDKs wait for that.
 	leaveTimeout = 12 * time.Second
 
@@ -77,7 +80,8 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	var ports network.Ports
 	ports.Probe(ctx, hostPorts(before), false)
 	writes := &writer{slots: make(chan struct{}, parallelWrites), warn: b.Warn}
-	inJava := b.prepareJava(ctx, writes, before)
+	route := b.Route(ctx)
+	inJava := b.prepareJava(ctx, writes, route, before)
 	overrides := overrideCopier{BridgeHandover: b, arrived: inJava}
 	if err := overrides.first(ctx, before); err != nil {
 		return 0, err
@@ -87,7 +91,7 @@ func (b BridgeHandover) Run(ctx context.Context) (left int, err error) {
 	b.Ready()
 	deregistrations, stopReading := collectDeregistrations(b.Log)
 	defer stopReading()
-	if err := b.awaitSwitch(ctx, readLine(b.Input), writes, before); err != nil {
+	if err := b.awaitSwitch(ctx, readLine(b.Input), writes, route, before); err != nil {
 		return 0, err
 	}
 	b.Warn(b.SendAway(ctx))
@@ -142,10 +146,9 @@ func withdrawn(held, rest []*naming.Instance) []*naming.Instance {
 }
 
 // prepareJava registers the offline 1.x instances, and returns those that have arrived already, as in a rerun.
-func (b BridgeHandover) prepareJava(ctx context.Context, writes *writer, all map[naming.Key][]*naming.Instance) map[InstanceKey]bool {
+func (b BridgeHandover) prepareJava(ctx context.Context, writes *writer, route Route, all map[naming.Key][]*naming.Instance) map[InstanceKey]bool {
 	var mu sync.Mutex
 	arrived := map[InstanceKey]bool{}
-	route := b.Route(ctx)
 	eachByHeartbeat(all, func(key naming.Key, in *naming.Instance) {
 		writes.start(key, in, func() error {
 			known, err := b.keepOffline(ctx, key, in)
@@ -177,7 +180,11 @@ func (b BridgeHandover) keepOffline(ctx context.Context, key naming.Key, in *nam
 // awaitSwitch waits for the first line of the input, or for the route if the caller is gone. To give up after
 // a switch would leave 1.x clients with connections to both sides, and a rerun could not tell which has their
 // later change. Meanwhile it keeps the offline instances from expiring.
-func (b BridgeHandover) awaitSwitch(ctx context.Context, firstLine <-chan error, writes *writer, all map[naming.Key][]*naming.Instance) error {
+func (b BridgeHandover) awaitSwitch(ctx context.Context, firstLine <-chan error, writes *writer, initial Route, all map[naming.Key][]*naming.Instance) error {
+	lag := switchLag
+	if initial == RouteToJava {
+		lag = rerunLag
+	}
 	var switched, giveUp <-chan time.Time
 	for {
 		select {
@@ -188,6 +195,9 @@ func (b BridgeHandover) awaitSwitch(ctx context.Context, firstLine <-chan error,
 				return nil
 			}
 			giveUp = time.After(switchTimeout)
+			if initial == RouteToJava {
+				switched = time.After(switchLag)
+			}
 		case <-switched:
 			return nil
 		case <-giveUp:
@@ -197,7 +207,7 @@ func (b BridgeHandover) awaitSwitch(ctx context.Context, firstLine <-chan error,
 		case <-time.After(copyInterval):
 		}
 		if switched == nil && b.Route(ctx) == RouteToJava {
-			switched = time.After(switchLag)
+			switched = time.After(lag)
 		}
 		b.keepAllOffline(ctx, writes, all)
 	}

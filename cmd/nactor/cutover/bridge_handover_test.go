@@ -218,6 +218,8 @@ func TestBridgeHandover(t *testing.T) {
 			want: []string{"2 8s Java POST 1", "2 8s away"}, wantLeft: 1,
 		},
 		"the caller's connection hangs":             {hangs: true, route: RouteToNactor, switchAt: 60, want: []string{"2 65s away"}},
+		"a rerun's connection hangs":                {hangs: true, route: RouteToJava, want: []string{"2 31s away"}},
+		"a rerun's caller dies":                     {route: RouteToJava, want: []string{"2 5s away"}},
 		"the caller dies before it has switched":    {before: list(online(1)), route: RouteToNactor, wantErr: true},
 		"the caller dies, and the route is unknown": {before: list(online(1)), wantErr: true},
 		"a rerun before the switch replaces what the first run has registered": {

@@ -58,7 +58,7 @@ the command first prints :PORT/PATH, and accepts that log there as "bridge follo
 			return handOver(cmd, local, remote, balancers, log.Lines)
 		},
 	}
-	c.Flags().StringSliceVar(&balancers, "load-balancer", nil, "go on without Enter 5 s after these `addresses` first lead to Nacos")
+	c.Flags().StringSliceVar(&balancers, "load-balancer", nil, "go on without Enter 5 s after these `addresses` first lead to Nacos, or 30 s if they do already")
 	c.Flags().BoolVar(&withLog, "log", false, "accept Nacos's log on a free port")
 	server.AddFlag(c)
 	return c
