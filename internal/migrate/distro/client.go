@@ -134,6 +134,12 @@ func (n *Node) parse(b []byte, path string) (Datums, error) {
 	return d, nil
 }
 
+// SetDistroLogLevel sets the level of the node's protocol-distro.log until it restarts.
+func (n *Node) SetDistroLogLevel(ctx context.Context, level string) error {
+	_, err := n.call(ctx, http.MethodPut, "/v1/core/ops/log", url.Values{"logName": {"core-distro"}, "logLevel": {level}}, nil)
+	return err
+}
+
 // Counts returns the number of instances of each of the node's services.
 func (n *Node) Counts(ctx context.Context) (map[naming.Key]int, error) {
 	return n.API().Counts(ctx)

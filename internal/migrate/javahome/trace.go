@@ -1,10 +1,7 @@
 package javahome
 
 import (
-	"bufio"
-	"io"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -27,20 +24,11 @@ const (
 	traceEvent  = 9
 )
 
-// Trace is the trace log of a home from some position on. It is empty if the operator has turned the log off.
-type Trace struct {
-	home   string
-	offset int64
-}
+// Trace is the trace log of a home from some position on.
+type Trace struct{ logTail }
 
 // TraceEnd returns the trace of the writes from now on.
-func TraceEnd(home string) Trace {
-	info, err := os.Stat(filepath.Join(home, traceFile))
-	if err != nil {
-		return Trace{home: home}
-	}
-	return Trace{home, info.Size()}
-}
+func TraceEnd(home string) Trace { return Trace{endOf(filepath.Join(home, traceFile))} }
 
 // Written returns the configs that were published or deleted.
 func (t Trace) Written() (keys []configs.Key) {
@@ -58,16 +46,8 @@ type tracedWrite struct {
 }
 
 func (t Trace) writes(yield func(tracedWrite) bool) {
-	log, err := os.Open(filepath.Join(t.home, traceFile))
-	if err != nil {
-		return
-	}
-	defer log.Close()
-	if rotated := TraceEnd(t.home).offset < t.offset; !rotated {
-		_, _ = log.Seek(t.offset, io.SeekStart) // otherwise it reports too much
-	}
-	for lines := bufio.NewScanner(log); lines.Scan(); {
-		columns := strings.Split(lines.Text(), "|")
+	for line := range t.lines {
+		columns := strings.Split(line, "|")
 		if len(columns) <= traceEvent || columns[traceType] != "persist" {
 			continue
 		}
@@ -91,7 +71,7 @@ func EarlyDeletions(home string, started time.Time) map[configs.Key]time.Time {
 	}
 	deletions := map[configs.Key]time.Time{}
 	exists := map[configs.Key]bool{}
-	for w := range (Trace{home: home}).writes {
+	for w := range (Trace{logTail{path: filepath.Join(home, traceFile)}}).writes {
 		if w.millis < started.UnixMilli() {
 			continue
 		}

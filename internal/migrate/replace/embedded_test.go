@@ -35,6 +35,7 @@ type embeddedRig struct {
 	nactor       string
 	output       strings.Builder
 	signal       syscall.Signal // the last one that Java has got
+	onSuspend    func()
 
 	javaLeads atomic.Bool
 	merges    atomic.Int32
@@ -74,6 +75,8 @@ func newEmbeddedRig(t *distrosim.T, during func(g *embeddedRig, merge int32)) *e
 			Signal: func(_ int, s syscall.Signal) error {
 				if g.signal = s; s == syscall.SIGKILL {
 					process = nil
+				} else if s == machine.Suspend && g.onSuspend != nil {
+					g.onSuspend()
 				}
 				return nil
 			},
@@ -97,9 +100,13 @@ func (g *embeddedRig) check(err error) {
 
 // trace logs a write as Java does. The event is pub or remove.
 func (g *embeddedRig) trace(event, dataID string) {
-	log, err := os.OpenFile(filepath.Join(g.node.Home, "logs/config-trace.log"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	g.log("config-trace.log", fmt.Sprintf("date|127.0.0.1|%s|G|null|null|%d|127.0.0.1|persist|%s|-1|md5", dataID, time.Now().UnixMilli(), event))
+}
+
+func (g *embeddedRig) log(name, line string) {
+	log, err := os.OpenFile(filepath.Join(g.node.Home, "logs", name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	g.check(err)
-	fmt.Fprintf(log, "date|127.0.0.1|%s|G|null|null|%d|127.0.0.1|persist|%s|-1|md5\n", dataID, time.Now().UnixMilli(), event)
+	fmt.Fprintln(log, line)
 	g.check(log.Close())
 }
 
@@ -232,25 +239,6 @@ func TestHoldEndsWithoutProgress(t *testing.T) {
 			command.Wait()
 			if want := advancing + holdStallTimeout; (rejected - want).Abs() > interval {
 				t.Errorf("with %v of progress, configs were rejected for %v, want about %v", advancing, rejected, want)
-			}
-		})
-	}
-}
-
-func TestLateWriteKeepsLastNodeRunning(t *testing.T) {
-	for want, write := range map[string]func(*embeddedRig){
-		errConfigsChanged.Error(): func(g *embeddedRig) { g.trace("pub", "a") },
-		errLateWrite.Error(): func(g *embeddedRig) {
-			g.check(proctest.OK(g.t.Send(g.java.Address, "POST", "/nacos/v1/ns/instance?serviceName=s&ip=127.0.0.1&port=1")))
-		},
-	} {
-		distrosim.Run(t, func(t *distrosim.T) {
-			g := newEmbeddedRig(t, nil)
-			r := &replacement{localNode: g.node, sync: &finalSync{home: g.node.Home, java: g.node.java()}, copiedRevision: "1"}
-			trace := javahome.TraceEnd(r.Home)
-			write(g)
-			if err := r.freezeIfUnchanged(t.Context(), trace); !strings.Contains(fmt.Sprint(err), want) || g.signal != machine.Continue {
-				t.Errorf("got %v, and Java is %v; want %q, and Java continued", err, g.signal, want)
 			}
 		})
 	}

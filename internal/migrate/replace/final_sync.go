@@ -3,7 +3,6 @@ package replace
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
@@ -152,8 +151,6 @@ func (s *finalSync) finish(ctx context.Context) error {
 	s.ephemeral = lists
 	return nil
 }
-
-var errLateWrite = errors.New("the Java node has accepted a late write")
 
 // checkUnchanged calls suspend, and returns an error if the Java node has accepted a write since [finalSync.finish].
 func (s *finalSync) checkUnchanged(ctx context.Context, suspend func() error) error {

@@ -11,7 +11,6 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
-	"nactor/internal/migrate/machine"
 	"nactor/internal/sys/wake"
 )
 
@@ -87,7 +86,7 @@ func (r *replacement) stopOneOfSeveral(ctx context.Context, cluster *handover.Cl
 	}
 	_ = wake.Sleep(ctx, drainTime-time.Since(r.pausedAt)) // the next request checks ctx
 	hold.releaseAfter(longestHold)
-	owned, err := cluster.Stop(ctx, r.Self, func() error { return r.stopJava(ctx) })
+	owned, err := r.readAndStop(ctx, cluster)
 	if err := r.stopIfForced(ctx, err); err != nil {
 		return err
 	}
@@ -249,10 +248,8 @@ func (r *replacement) freezeIfUnchanged(ctx context.Context, trace javahome.Trac
 	if r.sync == nil {
 		return nil
 	}
-	err := r.sync.checkUnchanged(ctx, func() error {
-		_ = r.Env.Signal(r.JavaProc.PID, machine.Suspend) // it may have exited
-		return nil
-	})
+	log := javahome.DistroLogEnd(r.Home)
+	err := r.sync.checkUnchanged(ctx, func() error { return r.suspendJava(log) })
 	if err == nil && r.verifiesConfigs() && len(trace.Written()) > 0 {
 		err = errConfigsChanged
 	}

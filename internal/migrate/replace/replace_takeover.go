@@ -42,6 +42,7 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 
 // handOver pauses the other Java nodes, stops this one, and gives its services to the others.
 func (r *replacement) handOver(ctx context.Context) (result string, err error) {
+	defer r.logWrites(ctx)()
 	cluster := r.javaCluster()
 	r.warn(cluster.PauseOthers(ctx, r.Self)) // may fail if a Java node has lost its quorum
 	ring := distro.NewRing(cluster.Nodes...)

@@ -1,0 +1,71 @@
+package replace
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine"
+)
+
+// A write that began before the pause can complete at any time, even after the last read of the Java node.
+// So the node is suspended after that read, and stopped only if its log shows no write since.
+
+var errLateWrite = errors.New("the Java node has accepted a late write")
+
+// logWrites makes the Java node log its ephemeral writes until end is called. Before 1.4.2, it ignores that.
+func (r *replacement) logWrites(ctx context.Context) (end func()) {
+	set := func(level string) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
+		defer cancel()
+		_ = r.java().SetDistroLogLevel(ctx, level) // without the log, only drainTime protects a write
+	}
+	set("debug")
+	return func() {
+		if !r.javaStopped {
+			set("info")
+		}
+	}
+}
+
+// suspendJava suspends the Java node, and returns errLateWrite if the log has a write.
+func (r *replacement) suspendJava(log javahome.DistroLog) error {
+	_ = r.Env.Signal(r.JavaProc.PID, machine.Suspend) // it may have exited
+	if log.HasWrite() {
+		return errLateWrite
+	}
+	return nil
+}
+
+// rereadBudget limits the reads of a node that has left raft. It cannot resume, and the others reject writes meanwhile.
+const rereadBudget = 3 * time.Second
+
+// readAndStop stops a Java node while others remain. It returns the lists that the node owned at the
+// last successful read, even with an error.
+func (r *replacement) readAndStop(ctx context.Context, cluster *handover.Cluster) (owned distro.Datums, err error) {
+	for began := time.Now(); !r.javaStopped; {
+		log := javahome.DistroLogEnd(r.Home)
+		lists, err := cluster.Stop(ctx, r.Self, func() error {
+			if r.suspendJava(log) != nil {
+				if time.Since(began) < rereadBudget {
+					r.ThawJava()
+					return nil
+				}
+				fmt.Fprint(r.Out, "(the Java node keeps accepting writes, and its last one may be lost) ")
+			}
+			if r.RestartCommand != "" { // it expects the node to handle signals
+				r.ThawJava()
+			}
+			return r.stopJava(ctx)
+		})
+		if err != nil {
+			return owned, err
+		}
+		owned = lists
+	}
+	return owned, nil
+}
