@@ -84,7 +84,7 @@ saw_no() {
     seen=$(wc -l <load.out)
 }
 
-# all_respond: no name leads to a stopped pod any more.
+# all_respond: every name resolves, and none leads to a stopped pod.
 all_respond() { for _ in $(seq 20); do for name in "${names[@]}"; do ready "$name:8848" || return; done; done; }
 
 stop_load() { kill "$load" && rm want; }
@@ -260,6 +260,7 @@ scene_replace() {
     kubectl patch service nacos-hs -p '{"spec": {"selector": {"app": "nacos"}}}' >/dev/null
     replace switch 2>replace.out
     eventually ready nacos-2.nacos-hs:8848
+    eventually all_respond
     [ -z "$(kubectl get service nacos-hs -o 'jsonpath={.spec.selector}')" ]
     saw_no wrong
 

@@ -56,8 +56,10 @@ class Application:
         for attempts in 2, 1, 0:
             try:
                 return self.send(next(pool) if pool else http.client.HTTPConnection(self.server, 8848, timeout=10), method, f"/nacos/v1{path}?{query}")
-            except OSError:
+            except OSError as error:
                 if not attempts:
+                    if isinstance(error, socket.gaierror):  # the next heartbeats use the old address, as on an open connection
+                        self.resolved = time.time()
                     raise
 
     def change_persistent(self, _):
