@@ -69,7 +69,9 @@ func TestStopAllNodes(t *testing.T) {
 // In 1.X mode a service is deleted with its instances, on all nodes and in the store.
 func TestServiceOf1XIsDeletedWithItsInstances(t *testing.T) {
 	t.Parallel()
-	c := startTrio(t, "--set", "nactor.upgrade.check-interval=86400000") // stay in 1.X mode
+	c := newTrio(t)
+	c.specs[2].Args = append(c.specs[2].Args, "--as-version", "1.4.2") // keeps the cluster in 1.X mode
+	c.launch()
 	service := url.Values{"serviceName": {"doomed"}}
 	listed := func(c *client) bool {
 		return strings.Contains(c.must(http.MethodGet, "/nacos/v1/ns/instance/list", service), `"ip"`)

@@ -256,12 +256,18 @@ type trio struct {
 
 func startTrio(t *testing.T, args ...string) *trio {
 	t.Helper()
+	c := newTrio(t, args...)
+	c.launch()
+	return c
+}
+
+func newTrio(t *testing.T, args ...string) *trio {
+	t.Helper()
 	c := &trio{T: t, specs: proctest.Cluster(t, 3)}
 	for i := range c.specs {
 		c.specs[i].Args = append(c.specs[i].Args, args...)
 		c.clients = append(c.clients, newClient(t, c.specs[i].Addr))
 	}
-	c.launch()
 	return c
 }
 
