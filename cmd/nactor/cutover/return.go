@@ -244,7 +244,6 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		return "", err
 	}
 	logged := machine.OutputSize(r.Home)
-	r.namingLog = tailNamingLog(r.Home)
 	defer func() { _ = machine.SetJavaFlags(r.Home) }() // they are harmless
 	if err := r.StartServer(machine.Java, java.WithToolOptions(r.javaFlags()...)); err != nil {
 		return "", err
@@ -270,6 +269,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("%w. If Java starts on no machine, nactor upgrade replace on all starts Nactor again", err)
 	}
 	if r.Firewall {
+		r.namingLog = tailNamingLog(r.JavaLogs().Path("naming-server.log"))
 		r.awaitCluster(ctx)
 	}
 	return fmt.Sprintf("process %d is ready", r.JavaPID()), nil

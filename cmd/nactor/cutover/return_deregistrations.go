@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
@@ -64,14 +63,14 @@ var (
 	unknownClientLine = regexp.MustCompile(`remove instance from non-exist client: (\S+` + heartbeatSuffix + `)`)
 )
 
-// namingLog is the rest of Java's logs/naming-server.log.
+// namingLog is the rest of Java's naming-server.log.
 type namingLog struct {
 	path   string
 	offset int64
 }
 
-func tailNamingLog(home string) *namingLog {
-	l := &namingLog{path: filepath.Join(home, "logs", "naming-server.log")}
+func tailNamingLog(path string) *namingLog {
+	l := &namingLog{path: path}
 	if info, err := os.Stat(l.path); err == nil {
 		l.offset = info.Size()
 	}

@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -140,9 +139,10 @@ const lateStartTimeout = 2 * time.Minute
 func (r *rollback) awaitCluster(ctx context.Context) {
 	wait, cancel := context.WithTimeout(ctx, lateStartTimeout)
 	defer cancel()
-	for len(r.peers.members) > 1 && awaitsSnapshot(r.Home) {
+	log := r.JavaLogs().Path("protocol-distro.log")
+	for len(r.peers.members) > 1 && awaitsSnapshot(log) {
 		if wake.Sleep(wait, restoreRetry) != nil {
-			fmt.Fprint(r.Out, "(Java has not got a snapshot from another node: see logs/protocol-distro.log) ")
+			fmt.Fprintf(r.Out, "(Java has not got a snapshot from another node: see %s) ", log)
 			break
 		}
 	}
@@ -151,9 +151,9 @@ func (r *rollback) awaitCluster(ctx context.Context) {
 }
 
 // awaitsSnapshot reports whether Java's log shows that it has not loaded its first Distro snapshot. No API does.
-func awaitsSnapshot(home string) bool {
+func awaitsSnapshot(path string) bool {
 	const tail = 1 << 20
-	log, err := os.Open(filepath.Join(home, "logs", "protocol-distro.log"))
+	log, err := os.Open(path)
 	if err != nil {
 		return false
 	}

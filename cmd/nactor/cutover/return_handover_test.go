@@ -177,18 +177,15 @@ func TestNamingLog(t *testing.T) {
 	const removal = "2027-01-02 21:35:32,479 INFO Client remove for service " +
 		"Service{namespace='public', group='G', name='shop', ephemeral=%t, revision=5}, %s\n\n"
 	const unknown = "2027-01-02 21:35:33,001 WARN remove instance from non-exist client: 127.0.0.1:80#true\n\n"
-	home := t.TempDir()
+	file := filepath.Join(t.TempDir(), "log")
 	write := func(text string) {
-		if err := os.MkdirAll(filepath.Join(home, "logs"), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(home, "logs", "naming-server.log"), []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 	text := fmt.Sprintf(removal, true, "1_10.0.0.9_1") // of an earlier Java
 	write(text)
-	log := tailNamingLog(home)
+	log := tailNamingLog(file)
 	text += fmt.Sprintf(removal, false, "10.0.0.1:80#false") + fmt.Sprintf(removal, true, "2_"+ownSource.String()+"_2") +
 		fmt.Sprintf(removal, true, "2_10.0.0.1_23456")
 	write(text[:len(text)-4])

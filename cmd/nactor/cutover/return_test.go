@@ -63,12 +63,9 @@ func TestHealthyInstancesAreCopiedWithTheirOverrides(t *testing.T) {
 
 func TestAwaitsSnapshot(t *testing.T) {
 	const failed, loaded = "[DISTRO-INIT] load snapshot Nacos:Naming:v2:ClientData from a failed.\n", "[DISTRO-INIT] load snapshot data success\n"
-	home := t.TempDir()
-	if err := os.Mkdir(filepath.Join(home, "logs"), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	file := filepath.Join(t.TempDir(), "log")
 	for log, want := range map[string]bool{"": false, loaded + failed: true, failed + loaded + "other": false} {
-		if err := os.WriteFile(filepath.Join(home, "logs", "protocol-distro.log"), []byte(log), 0o644); err != nil || awaitsSnapshot(home) != want {
+		if err := os.WriteFile(file, []byte(log), 0o644); err != nil || awaitsSnapshot(file) != want {
 			t.Errorf("%q: got %t (%v), want %t", log, !want, err, want)
 		}
 	}

@@ -5,8 +5,18 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"strings"
+	"regexp"
+	"slices"
 )
+
+// Logs is the directory of a Java node's logs.
+type Logs string
+
+// DefaultLogs returns the directory that Nacos uses unless it is configured otherwise.
+func DefaultLogs(home string) Logs { return Logs(filepath.Join(home, "logs")) }
+
+// Path returns the path of a log.
+func (l Logs) Path(name string) string { return filepath.Join(string(l), name) }
 
 // logTail is one of Java's logs from some position on. It is empty if the operator has turned that log off.
 type logTail struct {
@@ -39,17 +49,20 @@ func (t logTail) lines(yield func(string) bool) {
 // but only at the debug level.
 type DistroLog struct{ logTail }
 
-// DistroLogEnd returns the log of a home from now on.
-func DistroLogEnd(home string) DistroLog {
-	return DistroLog{endOf(filepath.Join(home, "logs/protocol-distro.log"))}
+// DistroLogEnd returns the log from now on.
+func (l Logs) DistroLogEnd() DistroLog {
+	return DistroLog{endOf(l.Path("protocol-distro.log"))}
 }
 
-// HasWrite reports whether the log has an ephemeral write.
-func (l DistroLog) HasWrite() bool {
+var distroWrite = regexp.MustCompile(`\[DISTRO-SCHEDULE\] .*?resourceKey='(?:.*?\.ephemeral\.)?([^']*)`)
+
+// Written returns the services that were written to, as namespace##group@@name.
+func (l DistroLog) Written() (services []string) {
 	for line := range l.lines {
-		if strings.Contains(line, "[DISTRO-SCHEDULE]") {
-			return true
+		if m := distroWrite.FindStringSubmatch(line); m != nil {
+			services = append(services, m[1])
 		}
 	}
-	return false
+	slices.Sort(services)
+	return slices.Compact(services)
 }

@@ -2,7 +2,6 @@ package javahome
 
 import (
 	"maps"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,8 +10,8 @@ import (
 	"nactor/internal/configs"
 )
 
-// traceFile gets a line for each write of a config, after Java has stored it and before it responds.
-const traceFile = "logs/config-trace.log"
+// TraceFile gets a line for each write of a config, after Java has stored it and before it responds.
+const TraceFile = "config-trace.log"
 
 // Its columns.
 const (
@@ -24,11 +23,11 @@ const (
 	traceEvent  = 9
 )
 
-// Trace is the trace log of a home from some position on.
+// Trace is the trace log from some position on.
 type Trace struct{ logTail }
 
 // TraceEnd returns the trace of the writes from now on.
-func TraceEnd(home string) Trace { return Trace{endOf(filepath.Join(home, traceFile))} }
+func (l Logs) TraceEnd() Trace { return Trace{endOf(l.Path(TraceFile))} }
 
 // Written returns the configs that were published or deleted.
 func (t Trace) Written() (keys []configs.Key) {
@@ -65,13 +64,13 @@ func (t Trace) writes(yield func(tracedWrite) bool) {
 // EarlyDeletions returns when a Java node that has started empty was asked to delete configs that it did
 // not have yet, and has now. It acknowledges such a request, and records it only in its trace log.
 // Without a time of the start, there are none.
-func EarlyDeletions(home string, started time.Time) map[configs.Key]time.Time {
+func (l Logs) EarlyDeletions(started time.Time) map[configs.Key]time.Time {
 	if started.IsZero() {
 		return nil
 	}
 	deletions := map[configs.Key]time.Time{}
 	exists := map[configs.Key]bool{}
-	for w := range (Trace{logTail{path: filepath.Join(home, traceFile)}}).writes {
+	for w := range (Trace{logTail{path: l.Path(TraceFile)}}).writes {
 		if w.millis < started.UnixMilli() {
 			continue
 		}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/settings"
 )
 
@@ -30,7 +31,8 @@ type Machine struct {
 	settingsErr  error         // why they could not be resolved; [Machine.Load] reports it
 	assumed      []string      // keys that a preflight check has made up
 
-	installation installation // see [Machine.FindLaunchers]
+	installation installation  // see [Machine.FindLaunchers]
+	logs         javahome.Logs // see [Machine.JavaLogs]
 
 	restarting <-chan error // the exit status of the restart command, while that runs
 	restarted  bool         // it has ended, or is no longer awaited
@@ -87,6 +89,18 @@ func (m *Machine) JavaCommand() Command {
 	}
 	c, _ := LoadCommand(m.Home)
 	return c
+}
+
+// JavaLogs returns where the Java node logs, even if it has exited since an earlier call. Both
+// nacos.logs.path and nacos-logback.xml can change that, so its open files decide.
+func (m *Machine) JavaLogs() javahome.Logs {
+	if m.logs == "" {
+		if java, _ := m.Env.FindJava(m.Home); java != nil { // an error concerns only its details
+			dir, _ := filepath.Split(java.findOpenFile(javahome.TraceFile))
+			m.logs = javahome.Logs(dir)
+		}
+	}
+	return cmp.Or(m.logs, javahome.DefaultLogs(m.Home))
 }
 
 // Load loads the settings of an opened machine, and returns an error if a server would not start with them.

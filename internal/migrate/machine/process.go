@@ -51,6 +51,18 @@ func FindJava(home string) (java *Process, javaErr error) {
 	return java, javaErr
 }
 
+// findOpenFile returns the path of the file with this name that the process has open, or "".
+func (p *Process) findOpenFile(name string) string {
+	dir := "/proc/" + strconv.Itoa(p.PID) + "/fd/"
+	descriptors, _ := os.ReadDir(dir) // none if it has exited
+	for _, fd := range descriptors {
+		if path, err := os.Readlink(dir + fd.Name()); err == nil && filepath.Base(path) == name {
+			return path
+		}
+	}
+	return ""
+}
+
 // commandLines yields each process's directory in /proc, and its arguments.
 func commandLines() iter.Seq2[string, []string] {
 	return func(yield func(string, []string) bool) {

@@ -36,6 +36,7 @@ type embeddedRig struct {
 	output       strings.Builder
 	signal       syscall.Signal // the last one that Java has got
 	onSuspend    func()
+	logs         string // Java's directory
 
 	javaLeads atomic.Bool
 	merges    atomic.Int32
@@ -88,6 +89,7 @@ func newEmbeddedRig(t *distrosim.T, during func(g *embeddedRig, merge int32)) *e
 	for _, dir := range []string{"conf", "logs", "data/naming"} {
 		g.check(os.MkdirAll(filepath.Join(g.node.Home, dir), 0o755))
 	}
+	g.logs = filepath.Join(g.node.Home, "logs")
 	return g
 }
 
@@ -104,7 +106,7 @@ func (g *embeddedRig) trace(event, dataID string) {
 }
 
 func (g *embeddedRig) log(name, line string) {
-	log, err := os.OpenFile(filepath.Join(g.node.Home, "logs", name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	log, err := os.OpenFile(filepath.Join(g.logs, name), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	g.check(err)
 	fmt.Fprintln(log, line)
 	g.check(log.Close())

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
-	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/machine"
 )
 
@@ -18,24 +18,29 @@ import (
 var errLateWrite = errors.New("the Java node has accepted a late write")
 
 // logWrites makes the Java node log its ephemeral writes until end is called. Before 1.4.2, it ignores that.
+// If the node has stopped by then, end names the writes that were not read, such as one during the restart command.
 func (r *replacement) logWrites(ctx context.Context) (end func()) {
 	set := func(level string) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
 		defer cancel()
 		_ = r.java().SetDistroLogLevel(ctx, level) // without the log, only drainTime protects a write
 	}
+	r.JavaLogs() // looked up before the pause
 	set("debug")
 	return func() {
 		if !r.javaStopped {
 			set("info")
+		} else if services := r.unread.Written(); len(services) > 0 {
+			fmt.Fprintf(r.Out, "(the Java node accepted writes as it stopped, which may be lost: check the instances of %s) ",
+				strings.Join(services, ", "))
 		}
 	}
 }
 
 // suspendJava suspends the Java node, and returns errLateWrite if the log has a write.
-func (r *replacement) suspendJava(log javahome.DistroLog) error {
+func (r *replacement) suspendJava() error {
 	_ = r.Env.Signal(r.JavaProc.PID, machine.Suspend) // it may have exited
-	if log.HasWrite() {
+	if len(r.unread.Written()) > 0 {
 		return errLateWrite
 	}
 	return nil
@@ -48,17 +53,11 @@ const rereadBudget = 3 * time.Second
 // last successful read, even with an error.
 func (r *replacement) readAndStop(ctx context.Context, cluster *handover.Cluster) (owned distro.Datums, err error) {
 	for began := time.Now(); !r.javaStopped; {
-		log := javahome.DistroLogEnd(r.Home)
+		r.unread = r.JavaLogs().DistroLogEnd()
 		lists, err := cluster.Stop(ctx, r.Self, func() error {
-			if r.suspendJava(log) != nil {
-				if time.Since(began) < rereadBudget {
-					r.ThawJava()
-					return nil
-				}
-				fmt.Fprint(r.Out, "(the Java node keeps accepting writes, and its last one may be lost) ")
-			}
-			if r.RestartCommand != "" { // it expects the node to handle signals
+			if r.suspendJava() != nil && time.Since(began) < rereadBudget {
 				r.ThawJava()
+				return nil
 			}
 			return r.stopJava(ctx)
 		})

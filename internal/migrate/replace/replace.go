@@ -37,8 +37,9 @@ type replacement struct {
 	configChanges  int       // how often they have since
 	configsHeldAt  time.Time // when the Java node began to reject them
 	holdProgress   holdProgress
-	leftRaft       bool // the Java node may have left the raft groups
-	javaStopped    bool // the Java node has exited or is about to
+	unread         javahome.DistroLog // the Java node's writes since it was last read
+	leftRaft       bool               // the Java node may have left the raft groups
+	javaStopped    bool               // the Java node has exited or is about to
 }
 
 func (r *replacement) run(ctx context.Context) (err error) {

@@ -235,7 +235,7 @@ func (r *replacement) syncAndFreeze(ctx context.Context) error {
 	if err := wake.Sleep(ctx, drainTime-time.Since(began)); err != nil {
 		return err
 	}
-	trace := javahome.TraceEnd(r.Home)
+	trace := r.JavaLogs().TraceEnd()
 	if err := r.checkConfigsCopied(ctx); err != nil {
 		return err
 	}
@@ -248,12 +248,12 @@ func (r *replacement) freezeIfUnchanged(ctx context.Context, trace javahome.Trac
 	if r.sync == nil {
 		return nil
 	}
-	log := javahome.DistroLogEnd(r.Home)
-	err := r.sync.checkUnchanged(ctx, func() error { return r.suspendJava(log) })
+	r.unread = r.JavaLogs().DistroLogEnd()
+	err := r.sync.checkUnchanged(ctx, r.suspendJava)
 	if err == nil && r.verifiesConfigs() && len(trace.Written()) > 0 {
 		err = errConfigsChanged
 	}
-	if err != nil || r.RestartCommand != "" { // the restart command expects it to handle signals
+	if err != nil {
 		r.ThawJava()
 	}
 	return err

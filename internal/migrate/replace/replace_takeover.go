@@ -102,6 +102,7 @@ var errRestartFailed = errors.New("the restart failed")
 // hold its raft port for another 20 s. Everything that it needs to keep is already on disk.
 func (r *replacement) stopJava(ctx context.Context) error {
 	if r.RestartCommand != "" {
+		r.ThawJava() // the command expects it to handle signals
 		var err error
 		if r.javaStopped, err = r.RestartJava(ctx); err != nil {
 			return fmt.Errorf("%w: %w", errRestartFailed, err)

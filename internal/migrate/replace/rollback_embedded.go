@@ -80,7 +80,7 @@ func (r *rollback) copyConfigs(ctx context.Context) error {
 // repeatDeletions deletes the configs that clients have deleted at the Java node before it had them.
 // With authentication, that took the default password.
 func (r *rollback) repeatDeletions(ctx context.Context) error {
-	deletions := javahome.EarlyDeletions(r.Home, javahome.StartedFirstAt(r.Home))
+	deletions := r.JavaLogs().EarlyDeletions(javahome.StartedFirstAt(r.Home))
 	if len(deletions) == 0 || r.Config.Access.Required {
 		return nil
 	}
@@ -129,7 +129,7 @@ func (n *localNode) printLostDeletions() {
 }
 
 func (n *localNode) lostDeletions(since time.Time) (lines []string) {
-	for key := range javahome.EarlyDeletions(n.Home, since) {
+	for key := range n.JavaLogs().EarlyDeletions(since) {
 		lines = append(lines, fmt.Sprintf("config %s was deleted at the Java node before it had a copy, and still exists", key))
 	}
 	return lines
