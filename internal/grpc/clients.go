@@ -62,6 +62,13 @@ func (s *Server) Reset(id string, to Redirect) {
 	}
 }
 
+// Probe sends each client a ClientDetectionRequest. Unlike the monitor, it ejects none.
+func (s *Server) Probe() {
+	for _, c := range s.allClients() {
+		c.sendControl(s.serverRequest(typeDetection, nil))
+	}
+}
+
 // Shrink asks all but keep clients to reconnect to another server, and returns how many it asked.
 // The oldest connections are kept. Unless all are to go, those that were asked before count as gone,
 // so that successive calls can name different servers.

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -22,6 +23,7 @@ import (
 	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
 	"nactor/internal/sys/wake"
+	"nactor/test/harness/grpctest"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/proctest"
 )
@@ -51,6 +53,7 @@ func TestReturnWithFirewall(t *testing.T) {
 	run("last machine is killed", 3, func(c *cluster) { testClosedReturn(c, last) })
 	run("first machine is killed once the ports are open", 3, testCopiesOutliveACommand)
 	run("providers leave before they are back", 3, testCopiesEndWithTheirProviders)
+	run("an idle gRPC client", 1, testIdleClientIsResetAtOnce)
 	run("a machine reboots", 3, testRebootKeepsPortsClosed)
 	run("a service has turned ephemeral", 1, func(c *cluster) {
 		c.send(c.nodes[0], `POST /instance serviceName=redis&ephemeral=false&ip=127.0.0.1&port=10`, `POST /instance serviceName=redis&ip=127.0.0.1&port=11`)
@@ -163,6 +166,32 @@ func testCopiesEndWithTheirProviders(c *cluster) {
 		return got == want
 	})
 	succeed(commands...)
+}
+
+func testIdleClientIsResetAtOnce(c *cluster) {
+	n := c.nodes[0]
+	addr := netip.MustParseAddrPort(n.Addr)
+	client, err := grpctest.Connect(c.t.Context(), netip.AddrPortFrom(addr.Addr(), addr.Port()+1000).String(), nil)
+	must(c.t, err)
+	defer client.Close()
+	proctest.Eventually(c.t, proctest.Timeout, "the client registers", func() error {
+		return client.Register(c.t.Context(), "idle", "127.0.0.1", 30, "a", "b")
+	})
+	cmd := c.launch(n, "return", "--firewall")
+	cmd.hold("] close the ports")
+	cmd.answer("y")
+	select {
+	case <-client.Ended():
+	case <-time.After(10 * time.Second): // after 15 s, a TCP keepalive would reset it too
+		c.t.Error("the client has not noticed the closed port")
+	}
+	cmd.release()
+	cmd.await("] wait for the clients")
+	if got, err := outsideView(c.t.Context(), n); !strings.Contains(got, "idle") {
+		c.t.Errorf("got\n%s(%v), want a copy of the client's instance", got, err)
+	}
+	c.send(n, append(slices.Clone(registrations), `POST /instance serviceName=idle&ip=127.0.0.1&port=30`)...)
+	succeed(cmd)
 }
 
 func testRebootKeepsPortsClosed(c *cluster) {

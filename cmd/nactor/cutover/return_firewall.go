@@ -105,6 +105,7 @@ func (r *rollback) closePorts(ctx context.Context) (string, error) {
 	closedAt := time.Now()
 	r.peers.take(ctx, closed)
 	r.awaitOthers(ctx, closeTimeout, closed)
+	r.disconnectClients()
 	if err := wake.Sleep(ctx, drainTime); err != nil {
 		return "", err
 	}
@@ -113,6 +114,14 @@ func (r *rollback) closePorts(ctx context.Context) (string, error) {
 		return result, r.saveInstances()
 	}
 	return result, nil
+}
+
+// disconnectClients makes idle gRPC clients run into the rule now. A Java SDK that does so in its own
+// health check later reconnects twice, and can lose a registration that it redoes in between.
+func (r *rollback) disconnectClients() {
+	if pid := r.NactorPID(); pid != 0 {
+		_ = r.Env.Signal(pid, machine.ProbeClients) // it may have exited
+	}
 }
 
 // awaitOthers waits for a limited time until the commands that still run have reached a stance.

@@ -107,6 +107,13 @@ func startOnce(ctx context.Context, o Options) (*Node, error) {
 // FailReadiness tells load balancers that the node is about to stop. It goes on serving.
 func (n *Node) FailReadiness() { n.http.FailReadiness() }
 
+// ProbeClients makes each gRPC client use its connection, and so notice if that is broken.
+func (n *Node) ProbeClients() {
+	if n.grpc != nil {
+		n.grpc.Probe()
+	}
+}
+
 // Stop shuts the node down gracefully: it finishes accepted requests and flushes pending writes. It
 // returns when that is complete or ctx is done.
 func (n *Node) Stop(ctx context.Context) (err error) {

@@ -22,6 +22,7 @@ const duplicateSignalWindow = 100 * time.Millisecond
 // runner is a started node.
 type runner interface {
 	FailReadiness()
+	ProbeClients()
 	Stop(ctx context.Context) error
 	Done() <-chan struct{} // closed when the node has failed
 	Err() error            // the cause of the failure
@@ -31,7 +32,8 @@ type runner interface {
 type process struct {
 	start   func(ctx context.Context) (runner, error)
 	signals <-chan os.Signal
-	ready   func() // called when the node is ready
+	probes  <-chan os.Signal // each makes a ready node probe its clients
+	ready   func()           // called when the node is ready
 	log     func(text string)
 	delay   time.Duration // between SIGTERM and the shutdown
 
@@ -91,6 +93,8 @@ func (p *process) run(ctx context.Context) error {
 	p.node = node
 	if !stopping {
 		p.ready()
+	}
+	for !stopping {
 		select {
 		case <-node.Done():
 			err := exitReason(node)
@@ -98,8 +102,10 @@ func (p *process) run(ctx context.Context) error {
 				return err
 			}
 			return exit.With(exit.Storage, err)
+		case <-p.probes:
+			node.ProbeClients()
 		case sig := <-p.signals:
-			p.signaledAt = time.Now()
+			stopping, p.signaledAt = true, time.Now()
 			p.log(fmt.Sprintf("Nacos received %s, stopping", signalName(sig)))
 			if sig == syscall.SIGTERM && p.delay > 0 {
 				node.FailReadiness()

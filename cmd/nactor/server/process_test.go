@@ -29,6 +29,7 @@ func (n *fakeNode) Stop(ctx context.Context) error {
 	return nil
 }
 func (n *fakeNode) FailReadiness()        { n.unreadyAt = time.Now() }
+func (n *fakeNode) ProbeClients()         {}
 func (n *fakeNode) Done() <-chan struct{} { return n.done }
 func (n *fakeNode) Err() error            { return n.err }
 

@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"os/signal"
 	"runtime/debug"
 	"strings"
 	"sync"
@@ -192,6 +193,9 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 	}
 	signals, stop := stopSignals()
 	defer stop()
+	probes := make(chan os.Signal, 1)
+	notifyProbes(probes)
+	defer signal.Stop(probes)
 	log := func(text string) {
 		logs.Main.Info(text)
 		fmt.Fprintln(stdout, text)
@@ -213,6 +217,7 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 			})
 		},
 		signals: signals,
+		probes:  probes,
 		delay:   cfg.ShutdownDelay,
 		ready: func() {
 			started := startedLine(cfg)

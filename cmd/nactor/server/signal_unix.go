@@ -4,9 +4,13 @@ package server
 
 import (
 	"os"
+	"os/signal"
 
 	"golang.org/x/sys/unix"
 )
+
+// notifyProbes subscribes to the signal that nactor upgrade return sends once it has closed the ports.
+func notifyProbes(c chan<- os.Signal) { signal.Notify(c, unix.SIGUSR1) }
 
 // signalName returns a name such as "SIGTERM", for which String returns "terminated".
 func signalName(s os.Signal) string {

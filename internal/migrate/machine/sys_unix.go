@@ -13,6 +13,9 @@ const (
 	Continue = syscall.SIGCONT
 )
 
+// ProbeClients makes a Nactor server send a request to each gRPC client. Releases before 0.8.0 ignore it.
+const ProbeClients = syscall.SIGUSR1
+
 func ownerOf(info fs.FileInfo) (uid int) { return int(info.Sys().(*syscall.Stat_t).Uid) }
 
 func groupOf(info fs.FileInfo) (gid int) { return int(info.Sys().(*syscall.Stat_t).Gid) }

@@ -9,8 +9,9 @@ import (
 
 // Only simulated processes get these signals. They have the numbers of Linux.
 const (
-	Suspend  = syscall.Signal(19)
-	Continue = syscall.Signal(18)
+	Suspend      = syscall.Signal(19)
+	Continue     = syscall.Signal(18)
+	ProbeClients = syscall.Signal(10)
 )
 
 func ownerOf(fs.FileInfo) (uid int) { return -1 } // like os.Getuid
