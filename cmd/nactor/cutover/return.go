@@ -269,7 +269,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("%w. If Java starts on no machine, nactor upgrade replace on all starts Nactor again", err)
 	}
 	if r.Firewall {
-		r.namingLog = tailNamingLog(r.JavaLogs().Path("naming-server.log"))
+		r.namingLog = tailNamingLog(r.JavaLog("naming-server.log"))
 		r.awaitCluster(ctx)
 	}
 	return fmt.Sprintf("process %d is ready", r.JavaPID()), nil

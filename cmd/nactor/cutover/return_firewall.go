@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 	"nactor/internal/sys/firewall"
@@ -148,7 +149,7 @@ const lateStartTimeout = 2 * time.Minute
 func (r *rollback) awaitCluster(ctx context.Context) {
 	wait, cancel := context.WithTimeout(ctx, lateStartTimeout)
 	defer cancel()
-	log := r.JavaLogs().Path("protocol-distro.log")
+	log := r.JavaLog(javahome.DistroFile)
 	for len(r.peers.members) > 1 && awaitsSnapshot(log) {
 		if wake.Sleep(wait, restoreRetry) != nil {
 			fmt.Fprintf(r.Out, "(Java has not got a snapshot from another node: see %s) ", log)

@@ -87,7 +87,7 @@ date|cut off`
 	if err := os.Chtimes(filepath.Join(home, firstNodeMarker), time.Time{}, time.UnixMilli(2000)); err != nil {
 		t.Fatal(err)
 	}
-	if got := DefaultLogs(home).EarlyDeletions(StartedFirstAt(home)); len(got) != 1 || got[configs.NewKey("", "G", "undone")].UnixMilli() != 3000 {
+	if got := EarlyDeletions(filepath.Join(home, "logs", TraceFile), StartedFirstAt(home)); len(got) != 1 || got[configs.NewKey("", "G", "undone")].UnixMilli() != 3000 {
 		t.Errorf("got %v, want only undone in the public namespace", got)
 	}
 }

@@ -4,19 +4,9 @@ import (
 	"bufio"
 	"io"
 	"os"
-	"path/filepath"
 	"regexp"
 	"slices"
 )
-
-// Logs is the directory of a Java node's logs.
-type Logs string
-
-// DefaultLogs returns the directory that Nacos uses unless it is configured otherwise.
-func DefaultLogs(home string) Logs { return Logs(filepath.Join(home, "logs")) }
-
-// Path returns the path of a log.
-func (l Logs) Path(name string) string { return filepath.Join(string(l), name) }
 
 // logTail is one of Java's logs from some position on. It is empty if the operator has turned that log off.
 type logTail struct {
@@ -49,10 +39,11 @@ func (t logTail) lines(yield func(string) bool) {
 // but only at the debug level.
 type DistroLog struct{ logTail }
 
-// DistroLogEnd returns the log from now on.
-func (l Logs) DistroLogEnd() DistroLog {
-	return DistroLog{endOf(l.Path("protocol-distro.log"))}
-}
+// DistroFile is the name of that log.
+const DistroFile = "protocol-distro.log"
+
+// DistroLogEnd returns the log at path from now on.
+func DistroLogEnd(path string) DistroLog { return DistroLog{endOf(path)} }
 
 var distroWrite = regexp.MustCompile(`\[DISTRO-SCHEDULE\] .*?resourceKey='(?:.*?\.ephemeral\.)?([^']*)`)
 

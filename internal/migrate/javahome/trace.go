@@ -27,7 +27,7 @@ const (
 type Trace struct{ logTail }
 
 // TraceEnd returns the trace of the writes from now on.
-func (l Logs) TraceEnd() Trace { return Trace{endOf(l.Path(TraceFile))} }
+func TraceEnd(path string) Trace { return Trace{endOf(path)} }
 
 // Written returns the configs that were published or deleted.
 func (t Trace) Written() (keys []configs.Key) {
@@ -64,13 +64,13 @@ func (t Trace) writes(yield func(tracedWrite) bool) {
 // EarlyDeletions returns when a Java node that has started empty was asked to delete configs that it did
 // not have yet, and has now. It acknowledges such a request, and records it only in its trace log.
 // Without a time of the start, there are none.
-func (l Logs) EarlyDeletions(started time.Time) map[configs.Key]time.Time {
+func EarlyDeletions(trace string, started time.Time) map[configs.Key]time.Time {
 	if started.IsZero() {
 		return nil
 	}
 	deletions := map[configs.Key]time.Time{}
 	exists := map[configs.Key]bool{}
-	for w := range (Trace{logTail{path: l.Path(TraceFile)}}).writes {
+	for w := range (Trace{logTail{path: trace}}).writes {
 		if w.millis < started.UnixMilli() {
 			continue
 		}

@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"nactor/internal/migrate/javahome"
 	"nactor/internal/settings"
 )
 
@@ -31,8 +30,8 @@ type Machine struct {
 	settingsErr  error         // why they could not be resolved; [Machine.Load] reports it
 	assumed      []string      // keys that a preflight check has made up
 
-	installation installation  // see [Machine.FindLaunchers]
-	logs         javahome.Logs // see [Machine.JavaLogs]
+	installation installation      // see [Machine.FindLaunchers]
+	logs         map[string]string // see [Machine.JavaLog]
 
 	restarting <-chan error // the exit status of the restart command, while that runs
 	restarted  bool         // it has ended, or is no longer awaited
@@ -91,16 +90,18 @@ func (m *Machine) JavaCommand() Command {
 	return c
 }
 
-// JavaLogs returns where the Java node logs, even if it has exited since an earlier call. Both
-// nacos.logs.path and nacos-logback.xml can change that, so its open files decide.
-func (m *Machine) JavaLogs() javahome.Logs {
-	if m.logs == "" {
+// JavaLog returns the path of one of Java's logs, even if it has exited since an earlier call. Both
+// nacos.logs.path and nacos-logback.xml can move a log, so its open files decide.
+func (m *Machine) JavaLog(name string) string {
+	if m.logs == nil {
+		m.logs = map[string]string{}
+	}
+	if m.logs[name] == "" {
 		if java, _ := m.Env.FindJava(m.Home); java != nil { // an error concerns only its details
-			dir, _ := filepath.Split(java.findOpenFile(javahome.TraceFile))
-			m.logs = javahome.Logs(dir)
+			m.logs[name] = java.findOpenFile(name)
 		}
 	}
-	return cmp.Or(m.logs, javahome.DefaultLogs(m.Home))
+	return cmp.Or(m.logs[name], filepath.Join(m.Home, "logs", name))
 }
 
 // Load loads the settings of an opened machine, and returns an error if a server would not start with them.

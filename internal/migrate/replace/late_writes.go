@@ -9,6 +9,7 @@ import (
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/machine"
 )
 
@@ -25,7 +26,8 @@ func (r *replacement) logWrites(ctx context.Context) (end func()) {
 		defer cancel()
 		_ = r.java().SetDistroLogLevel(ctx, level) // without the log, only drainTime protects a write
 	}
-	r.JavaLogs() // looked up before the pause
+	r.JavaLog(javahome.DistroFile) // both are looked up before the pause
+	r.JavaLog(javahome.TraceFile)
 	set("debug")
 	return func() {
 		if !r.javaStopped {
@@ -53,8 +55,9 @@ const rereadBudget = 3 * time.Second
 // last successful read, even with an error.
 func (r *replacement) readAndStop(ctx context.Context, cluster *handover.Cluster) (owned distro.Datums, err error) {
 	for began := time.Now(); !r.javaStopped; {
-		r.unread = r.JavaLogs().DistroLogEnd()
+		fromRead := javahome.DistroLogEnd(r.JavaLog(javahome.DistroFile))
 		lists, err := cluster.Stop(ctx, r.Self, func() error {
+			r.unread = fromRead
 			if r.suspendJava() != nil && time.Since(began) < rereadBudget {
 				r.ThawJava()
 				return nil

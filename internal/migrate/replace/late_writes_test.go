@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/machine"
 	"nactor/test/harness/distrosim"
 	"nactor/test/harness/proctest"
@@ -47,7 +48,7 @@ func TestLateWriteKeepsLastNodeRunning(t *testing.T) {
 			distrosim.Run(t, func(t *distrosim.T) {
 				g := newEmbeddedRig(t, nil)
 				r := &replacement{localNode: g.node, sync: &finalSync{home: g.node.Home, java: g.node.java()}, copiedRevision: "1"}
-				trace := r.JavaLogs().TraceEnd()
+				trace := javahome.TraceEnd(r.JavaLog(javahome.TraceFile))
 				c.write(g)
 				if err := r.freezeIfUnchanged(t.Context(), trace); !errors.Is(err, c.want) || g.signal != machine.Continue {
 					t.Errorf("got %v, and Java is %v; want %q, and Java continued", err, g.signal, c.want)

@@ -235,7 +235,7 @@ func (r *replacement) syncAndFreeze(ctx context.Context) error {
 	if err := wake.Sleep(ctx, drainTime-time.Since(began)); err != nil {
 		return err
 	}
-	trace := r.JavaLogs().TraceEnd()
+	trace := javahome.TraceEnd(r.JavaLog(javahome.TraceFile))
 	if err := r.checkConfigsCopied(ctx); err != nil {
 		return err
 	}
@@ -248,7 +248,7 @@ func (r *replacement) freezeIfUnchanged(ctx context.Context, trace javahome.Trac
 	if r.sync == nil {
 		return nil
 	}
-	r.unread = r.JavaLogs().DistroLogEnd()
+	r.unread = javahome.DistroLogEnd(r.JavaLog(javahome.DistroFile))
 	err := r.sync.checkUnchanged(ctx, r.suspendJava)
 	if err == nil && r.verifiesConfigs() && len(trace.Written()) > 0 {
 		err = errConfigsChanged

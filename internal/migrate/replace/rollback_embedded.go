@@ -80,7 +80,7 @@ func (r *rollback) copyConfigs(ctx context.Context) error {
 // repeatDeletions deletes the configs that clients have deleted at the Java node before it had them.
 // With authentication, that took the default password.
 func (r *rollback) repeatDeletions(ctx context.Context) error {
-	deletions := r.JavaLogs().EarlyDeletions(javahome.StartedFirstAt(r.Home))
+	deletions := javahome.EarlyDeletions(r.JavaLog(javahome.TraceFile), javahome.StartedFirstAt(r.Home))
 	if len(deletions) == 0 || r.Config.Access.Required {
 		return nil
 	}
@@ -129,7 +129,7 @@ func (n *localNode) printLostDeletions() {
 }
 
 func (n *localNode) lostDeletions(since time.Time) (lines []string) {
-	for key := range n.JavaLogs().EarlyDeletions(since) {
+	for key := range javahome.EarlyDeletions(n.JavaLog(javahome.TraceFile), since) {
 		lines = append(lines, fmt.Sprintf("config %s was deleted at the Java node before it had a copy, and still exists", key))
 	}
 	return lines

@@ -22,7 +22,7 @@ func (r *rollback) withdraw(ctx context.Context, pid int) error {
 	}
 	if r.defaultPassword && !isDown(ctx, r.Self) {
 		fmt.Fprintf(r.Out, "The Java node may still have its default password, so what was written there is discarded: "+
-			"%s names the configs.\n", r.JavaLogs().Path(javahome.TraceFile))
+			"%s names the configs.\n", r.JavaLog(javahome.TraceFile))
 	}
 	return r.abandon(ctx, pid)
 }
@@ -56,7 +56,7 @@ func (n *localNode) rescueConfigs(ctx context.Context) (nactorLeads bool) {
 	var err error
 	for pass := range rescuePasses {
 		n.ThawJava()
-		trace := n.JavaLogs().TraceEnd()
+		trace := javahome.TraceEnd(n.JavaLog(javahome.TraceFile))
 		err = n.adminClient(nactor).setLead(ctx, "nactor")
 		_ = n.Env.Signal(n.JavaProc.PID, machine.Suspend) // it may have exited
 		if nactorLeads, _ = n.nactorLeads(ctx); !nactorLeads {
@@ -68,7 +68,7 @@ func (n *localNode) rescueConfigs(ctx context.Context) (nactorLeads bool) {
 		}
 	}
 	if err != nil {
-		n.warn(fmt.Errorf("configs that were written to the Java node may be lost; %s names them: %w", n.JavaLogs().Path(javahome.TraceFile), err))
+		n.warn(fmt.Errorf("configs that were written to the Java node may be lost; %s names them: %w", n.JavaLog(javahome.TraceFile), err))
 	}
 	var lines []string
 	if e, _ := n.upgradeStatus(ctx, nactor); e.Lead != nil && e.Lead.Handover != nil {
