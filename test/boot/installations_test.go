@@ -90,8 +90,10 @@ var installations = []installation{
 		refusal: `bin/startup\.sh`, remedy: "script /opt/nacos/bin/run.sh '" + standalone + "'; systemctl restart rc-local"},
 
 	{name: "1.4-forking", release: cluster14, launcher: systemd, setup: "unit Type=forking 'ExecStart=" + embedded + "'" + execStop},
+	{name: "1.4-forking-restart", release: cluster14, launcher: systemd, setup: "unit Type=forking 'ExecStart=" + embedded + "'" + execStop + " Restart=always"},
 	{name: "1.4-simple", release: cluster14, launcher: systemd, setup: "edit_foreground; unit 'ExecStart=" + embedded + "' Restart=always"},
 	{name: "1.4-supervisord", release: cluster14, launcher: supervisord, setup: "edit_foreground exec; program 'command=" + embedded + "' autorestart=true"},
+	{name: "1.4-supervisord-once", release: cluster14, launcher: supervisord, setup: "edit_foreground; program 'command=" + embedded + "' autorestart=false stopasgroup=true"},
 }
 
 func TestInstallations(t *testing.T) {

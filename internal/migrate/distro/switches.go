@@ -118,11 +118,6 @@ func (c *Client) RejectsInstances(s *naming.Switches) bool {
 	return s.LimitedURLMap[c.pathPrefix()+RejectInstances[0]] != 0
 }
 
-// RejectsWrites reports whether s belongs to a node that is paused with [RejectWrites].
-func (c *Client) RejectsWrites(s *naming.Switches) bool {
-	return s.LimitedURLMap[c.pathPrefix()+RejectWrites[0]] != 0
-}
-
 // RejectsSettings reports whether s belongs to a node that is paused with [RejectSettings], or more.
 func (c *Client) RejectsSettings(s *naming.Switches) bool {
 	return s.LimitedURLMap[c.pathPrefix()+RejectSettings[0]] != 0

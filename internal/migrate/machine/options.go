@@ -25,7 +25,7 @@ type Options struct {
 	Force   bool // go on although a check has failed
 
 	// Shell commands for a home that systemd or a supervisor manages, or "".
-	RestartCommand string // stops the server, and starts whatever is installed in the home
+	RestartCommand string // stops the server if it runs, and starts whatever is installed in the home
 	StopCommand    string // stops Nactor
 }
 

@@ -144,15 +144,7 @@ func (m *Machine) evict(s Server) {
 // a script is that waits for the database.
 func (m *Machine) awaitProcess(s Server) bool {
 	for began := time.Now(); time.Since(began) < restartTimeout; {
-		wait, cancel := context.WithTimeout(context.Background(), settleTime)
-		err := wake.Retry(wait, 50*time.Millisecond, func() error {
-			if m.pid(s) == 0 {
-				return errors.New("no process")
-			}
-			return nil
-		})
-		cancel()
-		if err == nil {
+		if within(settleTime, func() bool { return m.pid(s) != 0 }) {
 			return true
 		}
 		owner := m.currentOwner()
@@ -164,19 +156,54 @@ func (m *Machine) awaitProcess(s Server) bool {
 	return m.pid(s) != 0
 }
 
-// BeginRestart starts the restart command with this one's terminal, on which it may ask for a password,
-// and with its output. [Machine.Confirm] waits for it.
-func (m *Machine) BeginRestart() error {
+// BeginRestart runs the restart command in the background, with this one's terminal, on which it may ask for
+// a password, and with its output. [Machine.EnsureServer] and [Machine.Confirm] wait for it.
+func (m *Machine) BeginRestart() { m.beginRestartIf(func() bool { return true }) }
+
+// BeginRestartAfterKill is [Machine.BeginRestart] for a Java node that was just killed. It waits for the
+// port, which outlasts what [FindJava] sees of a large process, and skips the command after a respawn.
+func (m *Machine) BeginRestartAfterKill() {
+	address, mayRespawn := m.Address(), m.mayRespawn(Nactor)
+	respawned := func() bool { return m.NactorPID() != 0 }
+	m.beginRestartIf(func() bool {
+		within(ExitTimeout, func() bool { return !listens(address) || respawned() })
+		return !mayRespawn || !within(settleTime, respawned)
+	})
+}
+
+func listens(address string) bool {
+	conn, err := net.DialTimeout("tcp", address, time.Second)
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
+}
+
+func (m *Machine) beginRestartIf(needed func() bool) {
 	cmd := exec.Command("sh", "-c", ignoreHangup+m.RestartCommand)
 	cmd.Stdout = m.Out
 	cmd.Stderr = m.Out
-	if err := cmd.Start(); err != nil {
-		return fmt.Errorf("%s: %w", m.RestartCommand, err)
-	}
 	status := make(chan error, 1)
-	go func() { status <- cmd.Wait() }()
 	m.restarting = status
-	return nil
+	go func() {
+		var err error
+		if needed() {
+			err = cmd.Run()
+		}
+		status <- err
+	}()
+}
+
+// within reports whether a condition comes to hold in time.
+func within(timeout time.Duration, holds func() bool) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	return wake.Retry(ctx, 20*time.Millisecond, func() error {
+		if !holds() {
+			return errors.New("not yet")
+		}
+		return nil
+	}) == nil
 }
 
 const restartTimeout = 90 * time.Second
@@ -203,44 +230,4 @@ func (m *Machine) restartEnded(err error) {
 	if err != nil {
 		m.restartErr = fmt.Errorf("%s: %w; see its output above, or in logs/start.out", m.RestartCommand, err)
 	}
-}
-
-// RestartJava has its manager stop the Java node and start what is now installed in the home. It returns
-// once Java no longer listens, or the manager has left it behind, as supervisord does with the child of
-// a script. stops reports whether Java stops, or may yet do so: the manager continues even if this process fails.
-func (m *Machine) RestartJava(ctx context.Context) (stops bool, err error) {
-	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
-	defer cancel()
-	waiting := m.NactorPID()
-	if err := m.BeginRestart(); err != nil {
-		return false, err
-	}
-	serves := true
-	err = wake.Retry(ctx, 10*time.Millisecond, func() error {
-		select {
-		case status := <-m.restarting:
-			m.restartEnded(status)
-		default:
-		}
-		conn, err := net.Dial("tcp", m.Address())
-		if serves = err == nil; serves {
-			conn.Close()
-		}
-		pid := m.NactorPID()
-		if successorWaits := pid != 0 && pid != waiting; !serves || m.restarted || successorWaits {
-			return nil
-		}
-		return fmt.Errorf("the Java node is still serving after %s", m.RestartCommand)
-	})
-	if serves && m.restartErr != nil {
-		return false, m.restartErr
-	}
-	return true, err
-}
-
-// JavaOutlivesRestart waits for the restart command, and reports whether it has left the Java node alone,
-// as after an interrupt at its password prompt.
-func (m *Machine) JavaOutlivesRestart() bool {
-	m.awaitRestart()
-	return !m.currentOwner().Starting && m.JavaPID() == m.JavaProc.PID
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"syscall"
@@ -120,11 +121,50 @@ func TestRestartShowsItsOutput(t *testing.T) {
 	tier.CI(t)
 	var output strings.Builder
 	m := &Machine{Options: Options{RestartCommand: "echo denied >&2; false", Out: &output}}
-	if err := m.BeginRestart(); err != nil {
-		t.Fatal(err)
-	}
+	m.BeginRestart()
 	m.awaitRestart()
 	if !strings.Contains(fmt.Sprint(m.restartErr), "exit status 1") || output.String() != "denied\n" {
 		t.Errorf("got %v and %q, want the status and the output", m.restartErr, output.String())
+	}
+}
+
+// Java releases its port after one second, and a respawn comes after two.
+func TestRestartAfterKill(t *testing.T) {
+	proctest.RequireLinux(t, "sh")
+	tier.CI(t)
+	for _, tt := range []struct {
+		manager    string
+		respawns   bool
+		wantOutput string
+		wantWait   time.Duration
+	}{
+		{launcher.Systemd, false, "restarted", time.Second},
+		{launcher.Supervisord, false, "restarted", time.Second + settleTime},
+		{launcher.Supervisord, true, "", 2 * time.Second},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			java, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			time.AfterFunc(time.Second, func() { java.Close() })
+			var output strings.Builder
+			killed := time.Now()
+			m := &Machine{Options: Options{RestartCommand: "printf restarted", Out: &output, Env: &Env{
+				RunningServer: func(string) (pid int, _ string, _ error) {
+					if tt.respawns && time.Since(killed) >= 2*time.Second {
+						pid = 2
+					}
+					return pid, "", nil
+				},
+			}}}
+			m.Config = &settings.Config{IP: "127.0.0.1", Port: java.Addr().(*net.TCPAddr).Port}
+			m.installation.Owner = &launcher.Launcher{Manager: tt.manager}
+			m.BeginRestartAfterKill()
+			err = <-m.restarting
+			if waited := time.Since(killed).Truncate(time.Second); err != nil || output.String() != tt.wantOutput || waited != tt.wantWait {
+				t.Errorf("%+v: got %v and %q after %v", tt, err, &output, waited)
+			}
+		})
 	}
 }

@@ -19,7 +19,7 @@ import (
 var errLateWrite = errors.New("the Java node has accepted a late write")
 
 // logWrites makes the Java node log its ephemeral writes until end is called. Before 1.4.2, it ignores that.
-// If the node has stopped by then, end names the writes that were not read, such as one during the restart command.
+// If the node has stopped by then, end names the writes that were not read.
 func (r *replacement) logWrites(ctx context.Context) (end func()) {
 	set := func(level string) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Second)
@@ -62,7 +62,7 @@ func (r *replacement) readAndStop(ctx context.Context, cluster *handover.Cluster
 				r.ThawJava()
 				return nil
 			}
-			return r.stopJava(ctx)
+			return r.stopJava()
 		})
 		if err != nil {
 			return owned, err

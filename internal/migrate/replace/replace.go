@@ -84,9 +84,6 @@ func (r *replacement) run(ctx context.Context) (err error) {
 		{Name: "wait for heartbeats", Run: r.awaitHeartbeats},
 	})
 	if err != nil {
-		if errors.Is(err, errRestartFailed) && r.JavaOutlivesRestart() {
-			r.javaStopped = false
-		}
 		if r.javaStopped && !r.Launched() {
 			r.warn(r.ensureNactor())
 		}
@@ -266,7 +263,8 @@ func (r *replacement) install(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if r.JavaProc != nil {
-		if err := javahome.ResetMetadataImported(r.Home); err != nil {
+		// After an interrupted stop, a unit's ExecStop would resume the other nodes during the handover.
+		if err := errors.Join(javahome.EndStop(r.Home), javahome.ResetMetadataImported(r.Home)); err != nil {
 			return "", err
 		}
 	}
@@ -394,7 +392,7 @@ func (r *replacement) start(ctx context.Context) (string, error) {
 		return fmt.Sprintf("process %d is already running", old), nil
 	}
 	if r.RestartCommand != "" {
-		r.warn(r.BeginRestart())
+		r.BeginRestart()
 		return r.RestartCommand, r.ensureNactor()
 	}
 	if old != 0 {

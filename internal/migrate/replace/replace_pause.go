@@ -41,7 +41,7 @@ const (
 	// holdLimit is how long after the stop the other nodes may reject writes. In a cluster of three, all
 	// have noticed the stop by then.
 	holdLimit = 4500 * time.Millisecond
-	// longestHold is how long they may do so once the node has left raft, however slow the restart command or a node is.
+	// longestHold is how long they may do so once the node has left raft, however slow a node is.
 	longestHold = 10 * time.Second
 )
 
@@ -175,7 +175,7 @@ func (r *replacement) stopLast(ctx context.Context, cluster *handover.Cluster) e
 		resumeErr := resume(context.WithoutCancel(ctx), cluster)
 		r.endPause()
 		switch {
-		case resumeErr != nil, ctx.Err() != nil, errors.Is(err, errRestartFailed):
+		case resumeErr != nil, ctx.Err() != nil:
 			return errors.Join(err, resumeErr)
 		case errors.Is(err, errConfigsChanged) && time.Since(start) < configChurnTimeout && !r.configHoldExpired():
 		default:
@@ -222,7 +222,7 @@ func (r *replacement) stopIfVerified(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.stopJava(ctx)
+	return r.stopJava()
 }
 
 func (r *replacement) syncAndFreeze(ctx context.Context) error {
@@ -261,8 +261,8 @@ func (r *replacement) freezeIfUnchanged(ctx context.Context, trace javahome.Trac
 
 // stopIfForced stops the Java node in spite of err, with --force.
 func (r *replacement) stopIfForced(ctx context.Context, err error) error {
-	if err == nil || r.javaStopped || errors.Is(err, errRestartFailed) || r.unlessForced(ctx, err) != nil {
+	if err == nil || r.javaStopped || r.unlessForced(ctx, err) != nil {
 		return err
 	}
-	return r.stopJava(ctx)
+	return r.stopJava()
 }

@@ -96,18 +96,16 @@ func (r *replacement) announceDowngrade(ctx context.Context) error {
 
 const announceTimeout = 5 * time.Second
 
-var errRestartFailed = errors.New("the restart failed")
-
 // stopJava kills the Java node. In a graceful shutdown it would return errors for a while and then
 // hold its raft port for another 20 s. Everything that it needs to keep is already on disk.
-func (r *replacement) stopJava(ctx context.Context) error {
-	if r.RestartCommand != "" {
-		r.ThawJava() // the command expects it to handle signals
-		var err error
-		if r.javaStopped, err = r.RestartJava(ctx); err != nil {
-			return fmt.Errorf("%w: %w", errRestartFailed, err)
-		}
-	}
+// The restart command comes second, because a manager's stop would resume the node and its stalled writes.
+func (r *replacement) stopJava() error {
 	r.javaStopped = true
-	return r.Kill(r.JavaProc.PID)
+	if err := r.Kill(r.JavaProc.PID); err != nil {
+		return err
+	}
+	if r.RestartCommand != "" {
+		r.BeginRestartAfterKill()
+	}
+	return nil
 }

@@ -44,14 +44,10 @@ func Stop(ctx context.Context, o machine.Options) error {
 	if versionErr != nil && !r.Force && !isExecStop() {
 		return fmt.Errorf("%w. The node was not stopped; to stop it anyway, add --force", versionErr)
 	}
-	canHandOver := versionErr == nil && !r.JavaProc.Command.Standalone()
-	if r.stoppedByReplace(ctx) {
-		if err := r.stopJava(ctx); err != nil {
-			return err
-		}
-	} else if err := r.carryBeforeStop(settingsErr); err != nil {
+	if err := r.carryBeforeStop(settingsErr); err != nil {
 		return err
-	} else if canHandOver {
+	}
+	if versionErr == nil && !r.JavaProc.Command.Standalone() {
 		if err := r.stopPrepared(ctx); err != nil {
 			switch {
 			case ctx.Err() != nil || r.javaStopped:
@@ -111,16 +107,6 @@ func (r *replacement) findJavaToStop() (err error) {
 			r.JavaProc.PID, machine.UserName(r.JavaProc.UID), err)
 	}
 	return nil
-}
-
-// stoppedByReplace reports whether this is systemd's ExecStop within nactor upgrade replace --restart.
-// That has prepared the stop, and relies on the node accepting no more writes.
-func (r *replacement) stoppedByReplace(ctx context.Context) bool {
-	if !isExecStop() || r.LoadSettings() != nil {
-		return false
-	}
-	s, err := r.java().Switches(ctx)
-	return err == nil && r.Client.RejectsWrites(s)
 }
 
 // ensureJavaExits terminates the Java node, or only waits if the handover has already stopped it.
