@@ -54,7 +54,7 @@ Nacos 2.x or 3.x with an external database: run it on all machines. They wait fo
 other, and switch together once you confirm, with a pause of a few seconds.
 
 Nacos 1.4, or 2.0 in 1.x mode: run it on one machine at a time. Each node is
-unreachable for about a second, while the others serve.
+unreachable for one to four seconds, while the others serve.
 
 It is safe to interrupt. Run it again to resume, or run "nactor upgrade return" to
 roll back.`,
