@@ -34,7 +34,7 @@ func TestCommands(t *testing.T) {
 		t.Fatalf("replace fails when its stdout is closed: %v", err)
 	}
 	output.Close()
-	c.step(last, "replace")
+	c.step(last, "replace", "--restart", "cd "+last.Home+" && bin/shutdown.sh && bin/startup.sh")
 	c.step(first, "status", "--wait", "v2")
 	c.checkNoViolations("replaced")
 

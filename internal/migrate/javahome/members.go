@@ -102,8 +102,24 @@ func AnnounceReturn(home string) (withdraw func()) {
 }
 
 // ReturnAnnounced reports whether [AnnounceReturn] is in effect.
-func ReturnAnnounced(home string) bool {
-	info, err := os.Stat(filepath.Join(home, returnMarker))
+func ReturnAnnounced(home string) bool { return announced(home, returnMarker) }
+
+// restartMarker tells shutdown.sh that nactor upgrade replace has killed Java for a restart.
+const restartMarker = "data/restarting"
+
+// AnnounceRestart marks the home until [WithdrawRestart], or for a minute if the caller is killed.
+func AnnounceRestart(home string) error {
+	return os.WriteFile(filepath.Join(home, restartMarker), nil, 0o644)
+}
+
+// RestartAnnounced reports whether [AnnounceRestart] is in effect.
+func RestartAnnounced(home string) bool { return announced(home, restartMarker) }
+
+// WithdrawRestart undoes [AnnounceRestart].
+func WithdrawRestart(home string) error { return remove(home, restartMarker) }
+
+func announced(home, marker string) bool {
+	info, err := os.Stat(filepath.Join(home, marker))
 	return err == nil && time.Since(info.ModTime()) < time.Minute
 }
 

@@ -100,10 +100,12 @@ func (m *Machine) awaitSettled(ctx context.Context, s Server) error {
 		return nil
 	})
 	switch {
-	case err != nil, pid == first:
+	case err != nil:
 		return err
-	case s == Nactor:
+	case s == Nactor: // a slow restart command may have replaced the process that was ready
 		return m.AwaitNactor(ctx, 100*time.Millisecond, m.CheckReady)
+	case pid == first:
+		return nil
 	}
 	return errors.New("it was restarted after it had become ready")
 }

@@ -128,26 +128,29 @@ func TestRestartShowsItsOutput(t *testing.T) {
 	}
 }
 
-// Java releases its port after one second, and a respawn comes after two.
+// A respawn comes after two seconds, and may have the port before it was seen free.
 func TestRestartAfterKill(t *testing.T) {
 	proctest.RequireLinux(t, "sh")
 	tier.CI(t)
 	for _, tt := range []struct {
 		manager    string
+		portBusy   time.Duration
 		respawns   bool
 		wantOutput string
 		wantWait   time.Duration
 	}{
-		{launcher.Systemd, false, "restarted", time.Second},
-		{launcher.Supervisord, false, "restarted", time.Second + settleTime},
-		{launcher.Supervisord, true, "", 2 * time.Second},
+		{launcher.Systemd, time.Second, false, "restarted", time.Second},
+		{launcher.Systemd, time.Hour, true, "restarted", 2 * time.Second},
+		{launcher.Supervisord, time.Second, false, "restarted", time.Second + settleTime},
+		{launcher.Supervisord, time.Second, true, "", 2 * time.Second},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			java, err := net.Listen("tcp", "127.0.0.1:0")
 			if err != nil {
 				t.Fatal(err)
 			}
-			time.AfterFunc(time.Second, func() { java.Close() })
+			defer java.Close()
+			time.AfterFunc(tt.portBusy, func() { java.Close() })
 			var output strings.Builder
 			killed := time.Now()
 			m := &Machine{Options: Options{RestartCommand: "printf restarted", Out: &output, Env: &Env{

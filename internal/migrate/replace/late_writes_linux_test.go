@@ -36,7 +36,7 @@ func TestRestartDoesNotResumeJava(t *testing.T) {
 	tier.CI(t)
 	var signals []syscall.Signal
 	restarted := filepath.Join(t.TempDir(), "restarted")
-	r := &replacement{localNode: newLocalNode(machine.Options{RestartCommand: "touch " + restarted, Env: &machine.Env{
+	r := &replacement{localNode: newLocalNode(machine.Options{Home: t.TempDir(), Out: t.Output(), RestartCommand: "touch " + restarted, Env: &machine.Env{
 		RunningServer: func(string) (int, string, error) { return 0, "", nil },
 		Signal: func(_ int, s syscall.Signal) error {
 			signals = append(signals, s)

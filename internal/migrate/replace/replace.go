@@ -263,8 +263,7 @@ func (r *replacement) install(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if r.JavaProc != nil {
-		// After an interrupted stop, a unit's ExecStop would resume the other nodes during the handover.
-		if err := errors.Join(javahome.EndStop(r.Home), javahome.ResetMetadataImported(r.Home)); err != nil {
+		if err := javahome.ResetMetadataImported(r.Home); err != nil {
 			return "", err
 		}
 	}

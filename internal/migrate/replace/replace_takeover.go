@@ -23,6 +23,7 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 	}
 	downtime := watchDowntime(ctx, r.newClient(r.Address(), api.Options{Timeout: time.Second, Token: r.Token}))
 	defer func() { result += fmt.Sprintf("; this node was unavailable for %.1f s", downtime().Seconds()) }()
+	defer func() { r.warn(javahome.WithdrawRestart(r.Home)) }()
 	if result, err = r.handOver(ctx); err != nil {
 		return "", err
 	}
@@ -101,11 +102,13 @@ const announceTimeout = 5 * time.Second
 // The restart command comes second, because a manager's stop would resume the node and its stalled writes.
 func (r *replacement) stopJava() error {
 	r.javaStopped = true
-	if err := r.Kill(r.JavaProc.PID); err != nil {
-		return err
+	if r.RestartCommand == "" {
+		return r.Kill(r.JavaProc.PID)
 	}
-	if r.RestartCommand != "" {
+	r.warn(javahome.AnnounceRestart(r.Home))
+	err := r.Kill(r.JavaProc.PID)
+	if err == nil {
 		r.BeginRestartAfterKill()
 	}
-	return nil
+	return err
 }

@@ -24,7 +24,11 @@ var ErrNotRunning = errors.New("no Java node is running in this home")
 func Stop(ctx context.Context, o machine.Options) error {
 	r := replacement{localNode: newLocalNode(o)}
 	if err := r.findJavaToStop(); err != nil {
-		if errors.Is(err, ErrNotRunning) && javahome.InStop(r.Home) {
+		switch {
+		case !errors.Is(err, ErrNotRunning):
+		case javahome.RestartAnnounced(r.Home): // the restart command may start the server only after a successful stop
+			return nil
+		case javahome.InStop(r.Home):
 			if err := r.finishStop(ctx); err != nil {
 				return fmt.Errorf("the Java node has stopped, but the others may still be paused: %w", err)
 			}
