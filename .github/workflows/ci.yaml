@@ -25,15 +25,22 @@ jobs:
           fetch-depth: 0 # the last release is built from the history
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache-dependency-path: "**/go.sum"
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - uses: azure/setup-helm@v4
         with:
-          version: v4.2.0
+          version: v4.3.3
       - run: .ci/run
       - run: make vulncheck
         if: ${{ !cancelled() }}

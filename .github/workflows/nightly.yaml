@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 330 # two slow cores need about 220
     container:
-      image: rust:1-bookworm # Debian, with the toolchain for the Rust client
+      image: rust:1.100-bookworm # Debian, with the toolchain for the Rust client
       options: --init --privileged # network and mount namespaces
     steps:
       - uses: actions/checkout@v5
@@ -21,15 +21,22 @@ jobs:
           fetch-depth: 0 # the last release is built from the history
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache-dependency-path: "**/go.sum"
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
+          node-version: 26
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
       - uses: azure/setup-helm@v4
         with:
-          version: v4.2.0
+          version: v4.3.3
       - uses: mamba-org/setup-micromamba@v2 # .ci/run installs Kubernetes with it
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
@@ -51,7 +58,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
       - run: make sim SEEDS=100 SEED=$((1000000 + 300 * GITHUB_RUN_NUMBER + OFFSET)) # a rerun repeats them
         env:

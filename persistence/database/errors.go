@@ -71,10 +71,11 @@ var knownErrors = map[string]struct {
 // dbError is a classified database error. Its message includes advice, if there is any.
 type dbError struct {
 	kind errorKind
-	error
+	err  error
 }
 
-func (p *dbError) Unwrap() error { return p.error }
+func (p *dbError) Error() string { return p.err.Error() }
+func (p *dbError) Unwrap() error { return p.err }
 
 // classify determines the kind of a database error and adds advice to it.
 func classify(err error) *dbError {

@@ -75,12 +75,12 @@ func TestTakeoverTellsAnApplicationsChangeFromAnEdit(t *testing.T) {
 		own, listed, registered *naming.Instance
 		override                string
 	}{
-		"goes offline":                            {online, online, offline, ""},
-		"was brought online":                      {offline, online, offline, "override enabled=true"},
-		"comes online":                            {offline, offline, online, ""},
-		"was drained":                             {online, offline, online, "override enabled=false"},
-		"changes its weight":                      {instance(5), instance(5), instance(2), ""},
-		"changes its metadata":                    {instance(1, "v", "1"), instance(1, "v", "1"), instance(1, "v", "2"), ""},
+		"goes offline":         {online, online, offline, ""},
+		"was brought online":   {offline, online, offline, "override enabled=true"},
+		"comes online":         {offline, offline, online, ""},
+		"was drained":          {online, offline, online, "override enabled=false"},
+		"changes its weight":   {instance(5), instance(5), instance(2), ""},
+		"changes its metadata": {instance(1, "v", "1"), instance(1, "v", "1"), instance(1, "v", "2"), ""},
 		"does that, and has an operator's weight": {instance(1, "v", "1"), instance(5, "v", "1"), instance(1, "v", "2"), "override 5"},
 	} {
 		t.Run(name, func(t *testing.T) {

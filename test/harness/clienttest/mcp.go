@@ -16,5 +16,5 @@ func JavaMCP(version string) SDK {
 // PythonMCP is an MCP server that registers through nacos-mcp-wrapper-python. Its operations are
 // create, serve, and call, which asks the server at args.ip and args.port for 40 + 2.
 var PythonMCP = official("python-mcp", "1.1.0", func(b builder) ([]string, error) {
-	return b.virtualenv("python-mcp-", "mcp_runner.py", "nacos-mcp-wrapper-python", "mcp-constraints.txt")
+	return b.virtualenv("python-mcp-", "mcp_runner.py", "nacos-mcp-wrapper-python", "--no-deps", "-r", "mcp-requirements.txt")
 })

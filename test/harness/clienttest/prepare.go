@@ -168,13 +168,15 @@ func cacheDir(name string) (string, error) {
 }
 
 func (b builder) python() ([]string, error) {
-	return b.virtualenv("python-", "runner.py", "nacos-sdk-python", "constraints.txt")
+	return b.virtualenv("python-", "runner.py", "nacos-sdk-python", "-c", "constraints.txt")
 }
 
-// virtualenv installs a package for a script. The file constraints pins its dependencies.
-func (b builder) virtualenv(prefix, script, name, constraints string) ([]string, error) {
-	dir, err := cacheDir(prefix + b.version)
-	if err != nil {
+// virtualenv installs a package for a script. The last of pip's options is the file that pins its dependencies.
+func (b builder) virtualenv(prefix, script, name string, options ...string) ([]string, error) {
+	pins, pinsErr := os.ReadFile(b.sourcePath("python", options[len(options)-1]))
+	python, pythonErr := exec.Command("python3", "--version").Output()
+	dir, err := cacheDir(fmt.Sprintf("%s%s-%x", prefix, b.version, crc32.ChecksumIEEE(slices.Concat(pins, python))))
+	if err := errors.Join(pinsErr, pythonErr, err); err != nil {
 		return nil, err
 	}
 	runner := []string{filepath.Join(dir, "bin", "python"), b.sourcePath("python", script)}
@@ -186,7 +188,7 @@ func (b builder) virtualenv(prefix, script, name, constraints string) ([]string,
 	}
 	for _, args := range [][]string{
 		{"python3", "-m", "venv", "--clear", dir},
-		{runner[0], "-m", "pip", "install", "--quiet", "--disable-pip-version-check", want, "-c", constraints},
+		append([]string{runner[0], "-m", "pip", "install", "--quiet", "--disable-pip-version-check", want}, options...),
 	} {
 		if err := run(b.sourcePath("python"), args[0], args[1:]...); err != nil {
 			return nil, err

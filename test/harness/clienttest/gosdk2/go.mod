@@ -1,6 +1,6 @@
 module gosdk2
 
-go 1.26.0
+go 1.27.0
 
 require github.com/nacos-group/nacos-sdk-go/v2 v2.3.2
 
