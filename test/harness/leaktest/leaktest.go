@@ -19,12 +19,12 @@ var unstoppable = []string{
 	"github.com/valyala/fasthttp.(*Client).mCleaner",
 	"github.com/valyala/fasthttp.(*HostClient).connsCleaner",
 	"github.com/valyala/fasthttp.(*workerPool).Start.func2",
-	// This log throttle sleeps for a minute.
-	"github.com/asynkron/protoactor-go/cluster.(*Gossiper).StartGossiping.NewThrottle.func3.1",
+	// The log throttle of its gossip sleeps for a minute.
+	"github.com/asynkron/protoactor-go/actor.NewThrottle.func1.1",
 }
 
 // exitTimeout is how long other goroutines get to exit. goleak itself waits for half a second,
-// which is too short for a busy machine and for Proto.Actor's dead-letter throttle.
+// which is too short for a busy machine.
 const exitTimeout = 10 * time.Second
 
 // Main is a TestMain body. It runs the tests and then the cleanups, and checks for leaks.
