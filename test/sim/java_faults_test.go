@@ -4,12 +4,14 @@ package sim
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
 
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
+	"nactor/internal/naming"
 	"nactor/test/harness/loadtest"
 	"nactor/test/harness/tier"
 )
@@ -126,6 +128,53 @@ func TestReturnResumes(t *testing.T) {
 			c.t.Error(err)
 		}
 	})
+}
+
+// Offline instances get a lease only if the command is killed, because Java would push their lists.
+func TestReturnKeepsOfflineInstances(t *testing.T) {
+	tier.CI(t)
+	for _, killed := range []bool{false, true} {
+		amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+			const services = 6 // one for each pair of owners
+			last, peers := c.machines[0], c.machines[1:]
+			last.must(byReplace)
+			for i := range services {
+				c.mustSend(peers[0], fmt.Sprint("POST instance?ip=127.0.0.1&port=1&enabled=false&serviceName=s", i))
+			}
+			leased := false
+			live := func(d time.Duration, done func() bool) {
+				for began := time.Now(); time.Since(began) < d && !done(); time.Sleep(500 * time.Millisecond) {
+					for i := range services {
+						_, _ = c.send(peers[0], fmt.Sprint("PUT instance/beat?ip=127.0.0.1&port=1&clusterName=DEFAULT&serviceName=DEFAULT_GROUP@@s", i)) // its owner may be paused
+					}
+					for _, m := range peers {
+						for _, list := range m.simulated().Datums() {
+							leased = leased || len(list) > 0 && list[0].LastBeat > time.Now().UnixMilli()
+						}
+					}
+				}
+			}
+			never := func() bool { return false }
+			live(time.Minute, never) // the heartbeats that the other nodes know grow old
+			cmd := last.launch(byReturn)
+			live(commandLimit, last.runsJava)
+			if killed {
+				cmd.kill()
+			}
+			live(commandLimit, func() bool { return !cmd.Alive() })
+			live(20*time.Second, never)
+			if err := cmd.wait(); (err != nil) != killed || leased != killed {
+				t.Errorf("killed: %t; leased: %t; %v", killed, leased, err)
+			}
+			for _, m := range peers {
+				lists := m.simulated().Datums()
+				maps.DeleteFunc(lists, func(_ naming.Key, list []distro.Instance) bool { return len(list) == 0 })
+				if len(lists) != services {
+					t.Errorf("killed: %t; %s has kept %d of %d instances", killed, m.name, len(lists), services)
+				}
+			}
+		})
+	}
 }
 
 // TestReturnFaults injects each fault in each step of the rollback of the first, second and last node.

@@ -270,6 +270,7 @@ func (c *command) env() *local.Env {
 		c.exitIfKilled()
 		return m.signal(pid, s)
 	}
+	env.StartWatchdog = c.startWatchdog
 	env.RunningServer = func(string) (pid int, address string, err error) {
 		if _, server := m.running(); server != nil {
 			return server.pid, m.address, nil
@@ -291,6 +292,19 @@ func (c *command) env() *local.Env {
 	env.SettingsChanged = func(*settings.Config) bool { return false }
 	env.SavedToken = func(string) string { return "" }
 	return &env
+}
+
+// startWatchdog runs the job from a host of its own, which outlives the command.
+func (c *command) startWatchdog(job []byte) (release func(run bool) error, _ error) {
+	return func(run bool) error { // a killed command runs its deferred calls too
+		if !run {
+			return nil
+		}
+		host := c.m.w.net.Boot("watchdog on " + c.m.name)
+		defer host.Kill()
+		transport := &http.Transport{DialContext: host.DialContext, DisableKeepAlives: true}
+		return replace.Watchdog(context.Background(), &distro.Client{HTTP: &http.Client{Transport: transport}}, job)
+	}, nil
 }
 
 // Listen opens a port of the machine. If no server runs, it has the machine's address until Close.

@@ -76,7 +76,7 @@ func (dg *Downgrade) Prepare(ctx context.Context, complete bool) {
 	hadJava := distro.HasStore(dg.View.Settings.Home)
 	if complete {
 		dg.Failback.Await(ctx)
-		err = dg.Guard.PrepareForJava(ctx, dg.Self, javahome.ReturnAnnounced(dg.View.Settings.Home))
+		err = dg.Guard.PrepareForJava(ctx, javahome.ReturnAnnounced(dg.View.Settings.Home))
 	} else if hadJava {
 		err = errors.New("this node was not ready")
 	}

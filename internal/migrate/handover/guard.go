@@ -204,9 +204,9 @@ func Leased(lists distro.Datums) distro.Datums {
 	return lists.WithLastBeat(time.Now().Add(startupLease).UnixMilli())
 }
 
-// PrepareForJava prepares the Java nodes for one that may start in place of this stopping node, at self. That
-// one loads their lists, and no Nactor node may be left to guard them. startsPaused says that it will expire nothing.
-func (g *Guard) PrepareForJava(ctx context.Context, self string, startsPaused bool) error {
+// PrepareForJava prepares the Java nodes for one that may start in place of this stopping node. That one loads
+// their lists, and no Nactor node may be left to guard them. nactor upgrade return protects offline instances itself.
+func (g *Guard) PrepareForJava(ctx context.Context, byCommand bool) error {
 	m := g.Mirror()
 	if m == nil {
 		return nil
@@ -216,10 +216,8 @@ func (g *Guard) PrepareForJava(ctx context.Context, self string, startsPaused bo
 	var errs []error
 	for _, peer := range g.Peers() {
 		if peer.Kind == mixed.Java && len(peer.Members) > 0 {
-			lists, next := notOwned(m, peer.Ring, peer.Address), distro.NewRing(append([]string{self}, peer.Ring...)...)
-			maps.DeleteFunc(lists, func(k naming.Key, list []distro.Instance) bool {
-				return startsPaused && isOffline(list) && next.Owner(k) != peer.Address // the command may die before it pauses the peer
-			})
+			lists := notOwned(m, peer.Ring, peer.Address)
+			maps.DeleteFunc(lists, func(_ naming.Key, list []distro.Instance) bool { return byCommand && isOffline(list) })
 			errs = append(errs, g.Client.Node(peer.Address).Put(ctx, Leased(lists)))
 		}
 	}

@@ -110,6 +110,17 @@ func (c *Cluster) RefreshMoving(ctx context.Context, current, next distro.Ring) 
 	return count, err
 }
 
+// LeaseOffline leases the [isOffline] lists that move between these nodes when another one joins.
+func (c *Cluster) LeaseOffline(ctx context.Context, joining string) error {
+	current := distro.NewRing(c.Nodes...)
+	all, readErr := c.lists(ctx, current)
+	maps.DeleteFunc(all, func(_ naming.Key, list []distro.Instance) bool { return !isOffline(list) })
+	moving := movedLists(all, current, distro.NewRing(append([]string{joining}, c.Nodes...)...))
+	return errors.Join(readErr, parallel(c.Nodes, func(_ int, address string) error {
+		return c.Client.Node(address).Put(ctx, Leased(moving[address]))
+	}))
+}
+
 // lists returns the ephemeral instances of all services, each read from its owner in the current
 // ring.
 func (c *Cluster) lists(ctx context.Context, current distro.Ring) (distro.Datums, error) {

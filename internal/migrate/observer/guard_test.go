@@ -44,29 +44,20 @@ func sinceLastBeat(n *distrotest.Node, ring distro.Ring) (newestOwned, oldestOth
 	return newestOwned, oldestOther
 }
 
-// If a node will start paused, offline instances get a lease only where their service moves between the others.
+// A lease makes Java push the list, so nactor upgrade return does without it.
 func TestGuardLeasesOfflineInstances(t *testing.T) {
 	t.Parallel()
 	distrosim.Run(t, func(t *distrosim.T) {
 		o, nodes := startGuarded(t)
-		ring, next := distro.NewRing(nodes[0].Address, nodes[1].Address), distro.NewRing(nodes[0].Address, nodes[1].Address, o.Self)
-		var keys []naming.Key
-		for i := range 6 { // one for each pair of owners
-			k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: fmt.Sprint("offline", i)}
-			proctest.Require(t, proctest.OK(t.Send(nodes[0].Address, "POST", "/nacos/v1/ns/instance?ip=127.0.0.9&port=80&enabled=false&serviceName="+k.Name)))
-			eventually(t, "all have it", func() bool {
-				return nodes[0].Datums()[k] != nil && nodes[1].Datums()[k] != nil && o.CompleteMirror().Datums()[k] != nil
-			})
-			keys = append(keys, k)
-		}
-		for _, startsPaused := range []bool{true, false} {
-			proctest.Require(t, o.guard.PrepareForJava(t.Context(), o.Self, startsPaused))
-			for _, k := range keys {
-				moves := next.Owner(k) != ring.Owner(k) && next.Owner(k) != o.Self
-				leased := max(nodes[0].Datums()[k][0].LastBeat, nodes[1].Datums()[k][0].LastBeat) > time.Now().UnixMilli()
-				if leased != (moves || !startsPaused) {
-					t.Errorf("starts paused: %t; moves: %t; leased: %t", startsPaused, moves, leased)
-				}
+		k := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "offline"}
+		proctest.Require(t, proctest.OK(t.Send(nodes[0].Address, "POST", "/nacos/v1/ns/instance?ip=127.0.0.9&port=80&enabled=false&serviceName="+k.Name)))
+		eventually(t, "all have it", func() bool {
+			return nodes[0].Datums()[k] != nil && nodes[1].Datums()[k] != nil && o.CompleteMirror().Datums()[k] != nil
+		})
+		for _, byCommand := range []bool{true, false} {
+			proctest.Require(t, o.guard.PrepareForJava(t.Context(), byCommand))
+			if leased := max(nodes[0].Datums()[k][0].LastBeat, nodes[1].Datums()[k][0].LastBeat) > time.Now().UnixMilli(); leased == byCommand {
+				t.Errorf("by the command: %t; leased: %t", byCommand, leased)
 			}
 		}
 	})
@@ -84,7 +75,7 @@ func TestGuardRefreshes(t *testing.T) {
 		if _, other := sinceLastBeat(survivor, ring); other < age {
 			t.Error("lists were resent in a settled cluster")
 		}
-		if err := o.guard.PrepareForJava(t.Context(), o.Self, false); err != nil {
+		if err := o.guard.PrepareForJava(t.Context(), false); err != nil {
 			t.Fatal(err)
 		}
 		if owned, other := sinceLastBeat(survivor, ring); owned < age || other >= 0 {

@@ -41,6 +41,12 @@ func (r *rollback) javaCommand() (machine.Command, error) {
 
 // startJava starts the Java node and returns when it listens.
 func (r *rollback) startJava(ctx context.Context) (string, error) {
+	release, err := r.startWatchdog()
+	if err != nil {
+		return "", err
+	}
+	paused := false
+	defer func() { release(paused) }()
 	pid, logOffset := 0, machine.OutputSize(r.Home)
 	if r.JavaProc != nil {
 		pid = r.JavaProc.PID
@@ -93,18 +99,16 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	var joinErr error // why it has not joined the raft groups
 	joinedAll := make(chan struct{})
 	if len(r.others) > 0 {
-		// A node that is missing from a raft group waits for it before it listens. Once it listens,
-		// the others may see it as UP.
-		joinWG.Go(func() {
+		joinWG.Go(func() { paused = r.pauseBeforeJoin(wait) })
+		joinWG.Go(func() { // a node that is missing from a raft group waits for it before it listens
 			if joinErr = r.allNodes().JoinRaft(wait, r.Self); joinErr == nil {
 				close(joinedAll)
-				_ = r.allNodes().PauseOthers(wait, r.Self) // repeated in the next step
 			}
 		})
 	}
 	lastCheck, failed := time.Now(), false
 	var raftSince time.Time // when it started a raft group
-	err := wake.Retry(wait, 50*time.Millisecond, func() error {
+	err = wake.Retry(wait, 50*time.Millisecond, func() error {
 		failed = errors.Is(r.Env.Signal(pid, 0), syscall.ESRCH)
 		if !failed && time.Since(lastCheck) > time.Second {
 			lastCheck, failed = time.Now(), machine.StartFailed(r.Home, logOffset)
@@ -127,6 +131,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	stopWaiting()
 	joinWG.Wait()
 	if err == nil {
+		paused = paused || !failed && r.allNodes().PauseOthers(ctx, r.Self) == nil
 		err = javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches())
 	}
 	if failed || err != nil && ctx.Err() == nil {
