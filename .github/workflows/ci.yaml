@@ -17,7 +17,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 45
     container:
-      image: buildpack-deps:bookworm # .ci/run installs Debian's packages
+      image: python:3.15-bookworm # .ci/run installs Debian's packages
       options: --init # tests wait for daemons to be reaped
     steps:
       - uses: actions/checkout@v5
@@ -35,9 +35,9 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - uses: actions/setup-python@v6
+      - uses: stCarolas/setup-maven@v5
         with:
-          python-version-file: .python-version
+          maven-version: 3.10.3
       - uses: azure/setup-helm@v4
         with:
           version: v4.3.3

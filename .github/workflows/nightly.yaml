@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 330 # two slow cores need about 220
     container:
-      image: rust:1.100-bookworm # Debian, with the toolchain for the Rust client
+      image: python:3.15-bookworm # .ci/run installs Debian's packages
       options: --init --privileged # network and mount namespaces
     steps:
       - uses: actions/checkout@v5
@@ -31,9 +31,12 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - uses: actions/setup-python@v6
+      - uses: stCarolas/setup-maven@v5
         with:
-          python-version-file: .python-version
+          maven-version: 3.10.3
+      - uses: dtolnay/rust-toolchain@master
+        with:
+          toolchain: "1.100"
       - uses: azure/setup-helm@v4
         with:
           version: v4.3.3

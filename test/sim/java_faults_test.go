@@ -130,10 +130,10 @@ func TestReturnResumes(t *testing.T) {
 	})
 }
 
-// Offline instances get a lease only if the command is killed, because Java would push their lists.
+// Offline instances get a lease only if the command cannot pause the other nodes, because Java would push their lists.
 func TestReturnKeepsOfflineInstances(t *testing.T) {
 	tier.CI(t)
-	for _, killed := range []bool{false, true} {
+	for _, fault := range []string{"none", "killed", "suspended"} {
 		amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 			const services = 6 // one for each pair of owners
 			last, peers := c.machines[0], c.machines[1:]
@@ -157,20 +157,23 @@ func TestReturnKeepsOfflineInstances(t *testing.T) {
 			never := func() bool { return false }
 			live(time.Minute, never) // the heartbeats that the other nodes know grow old
 			cmd := last.launch(byReturn)
+			if fault == "suspended" {
+				cmd.stall.Store(int64(20 * time.Second))
+			}
 			live(commandLimit, last.runsJava)
-			if killed {
+			if fault == "killed" {
 				cmd.kill()
 			}
 			live(commandLimit, func() bool { return !cmd.Alive() })
 			live(20*time.Second, never)
-			if err := cmd.wait(); (err != nil) != killed || leased != killed {
-				t.Errorf("killed: %t; leased: %t; %v", killed, leased, err)
+			if err := cmd.wait(); (err != nil) != (fault == "killed") || leased != (fault != "none") {
+				t.Errorf("fault: %s; leased: %t; %v", fault, leased, err)
 			}
 			for _, m := range peers {
 				lists := m.simulated().Datums()
 				maps.DeleteFunc(lists, func(_ naming.Key, list []distro.Instance) bool { return len(list) == 0 })
 				if len(lists) != services {
-					t.Errorf("killed: %t; %s has kept %d of %d instances", killed, m.name, len(lists), services)
+					t.Errorf("fault: %s; %s has kept %d of %d instances", fault, m.name, len(lists), services)
 				}
 			}
 		})

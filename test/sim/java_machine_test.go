@@ -3,10 +3,12 @@
 package sim
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"os"
@@ -14,6 +16,7 @@ import (
 	"runtime"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -217,6 +220,7 @@ type command struct {
 	*simnet.Host
 	m         *machine
 	interrupt context.CancelFunc
+	stall     atomic.Int64  // nanoseconds after it has started a server, as with Ctrl+Z
 	done      chan struct{} // closed when err is set
 	err       error
 
@@ -264,6 +268,7 @@ func (c *command) env() *local.Env {
 	env.Start = func(_ string, command local.Command) (int, <-chan error, error) {
 		c.exitIfKilled()
 		p := m.start(command)
+		time.Sleep(time.Duration(c.stall.Load()))
 		return p.pid, p.exited, nil
 	}
 	env.Signal = func(pid int, s syscall.Signal) error {
@@ -296,14 +301,23 @@ func (c *command) env() *local.Env {
 
 // startWatchdog runs the job from a host of its own, which outlives the command.
 func (c *command) startWatchdog(job []byte) (release func(run bool) error, _ error) {
+	host := c.m.w.net.Boot("watchdog on " + c.m.name)
+	ctx, kill := context.WithCancel(network.With(context.Background(), host.Network()))
+	client := &distro.Client{HTTP: &http.Client{Transport: &http.Transport{DialContext: host.DialContext, DisableKeepAlives: true}}}
+	rest, input := io.Pipe()
+	exited := make(chan error, 1)
+	go func() { exited <- replace.Watchdog(ctx, client, io.MultiReader(bytes.NewReader(job), rest)) }()
 	return func(run bool) error { // a killed command runs its deferred calls too
+		defer host.Kill()
+		defer kill()
 		if !run {
+			kill()
+			input.Close()
+			<-exited
 			return nil
 		}
-		host := c.m.w.net.Boot("watchdog on " + c.m.name)
-		defer host.Kill()
-		transport := &http.Transport{DialContext: host.DialContext, DisableKeepAlives: true}
-		return replace.Watchdog(context.Background(), &distro.Client{HTTP: &http.Client{Transport: transport}}, job)
+		input.Close()
+		return <-exited
 	}, nil
 }
 

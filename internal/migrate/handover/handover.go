@@ -110,15 +110,25 @@ func (c *Cluster) RefreshMoving(ctx context.Context, current, next distro.Ring) 
 	return count, err
 }
 
-// LeaseOffline leases the [isOffline] lists that move between these nodes when another one joins.
+// LeaseOffline leases the [isOffline] lists that move to each of these nodes when another one joins. It uses
+// the node's own copies, so that it depends on no other.
 func (c *Cluster) LeaseOffline(ctx context.Context, joining string) error {
-	current := distro.NewRing(c.Nodes...)
-	all, readErr := c.lists(ctx, current)
-	maps.DeleteFunc(all, func(_ naming.Key, list []distro.Instance) bool { return !isOffline(list) })
-	moving := movedLists(all, current, distro.NewRing(append([]string{joining}, c.Nodes...)...))
-	return errors.Join(readErr, parallel(c.Nodes, func(_ int, address string) error {
-		return c.Client.Node(address).Put(ctx, Leased(moving[address]))
-	}))
+	current, next := distro.NewRing(c.Nodes...), distro.NewRing(append([]string{joining}, c.Nodes...)...)
+	return parallel(c.Nodes, func(_ int, address string) error {
+		node := c.Client.Node(address)
+		return retry(ctx, "lease the offline instances of "+address, func() error {
+			members, membersErr := node.Nodes(ctx)
+			if slices.Contains(distro.RingOf(members), joining) {
+				return nil // it gets their heartbeats, and may be changing the lists
+			}
+			lists, err := node.Datums(ctx)
+			if err := errors.Join(membersErr, err); err != nil {
+				return err
+			}
+			maps.DeleteFunc(lists, func(_ naming.Key, list []distro.Instance) bool { return !isOffline(list) })
+			return node.Put(ctx, Leased(movedLists(lists, current, next)[address]))
+		})
+	})
 }
 
 // lists returns the ephemeral instances of all services, each read from its owner in the current

@@ -7,8 +7,8 @@ import (
 	"os/exec"
 )
 
-// StartWatchdog starts nactor upgrade watchdog with a job. That runs once its input ends: when this process
-// dies, or on release(true). release(false) cancels it. Both wait for the watchdog to exit.
+// StartWatchdog starts nactor upgrade watchdog with a job as its input. That ends when this process
+// dies, or on release(true). release(false) kills the watchdog. Both wait for it to exit.
 func StartWatchdog(job []byte) (release func(run bool) error, err error) {
 	binary, err := os.Executable()
 	if err != nil {

@@ -45,8 +45,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	paused := false
-	defer func() { release(paused) }()
+	defer release(false)
 	pid, logOffset := 0, machine.OutputSize(r.Home)
 	if r.JavaProc != nil {
 		pid = r.JavaProc.PID
@@ -99,7 +98,11 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	var joinErr error // why it has not joined the raft groups
 	joinedAll := make(chan struct{})
 	if len(r.others) > 0 {
-		joinWG.Go(func() { paused = r.pauseBeforeJoin(wait) })
+		joinWG.Go(func() {
+			if r.pauseBeforeJoin(wait) == nil { // repeated in the next step
+				release(true)
+			}
+		})
 		joinWG.Go(func() { // a node that is missing from a raft group waits for it before it listens
 			if joinErr = r.allNodes().JoinRaft(wait, r.Self); joinErr == nil {
 				close(joinedAll)
@@ -115,7 +118,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 			select {
 			case <-joinedAll:
 			default:
-				if len(r.others) > 0 && raftSince.IsZero() && r.hasRaftGroup(wait) {
+				if len(r.others) > 0 && raftSince.IsZero() && hasRaftGroup(wait, r.Self) {
 					raftSince = time.Now()
 				}
 				overdue := !raftSince.IsZero() && time.Since(raftSince) > 2*raftTimeout
@@ -131,7 +134,6 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	stopWaiting()
 	joinWG.Wait()
 	if err == nil {
-		paused = paused || !failed && r.allNodes().PauseOthers(ctx, r.Self) == nil
 		err = javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches())
 	}
 	if failed || err != nil && ctx.Err() == nil {
@@ -152,11 +154,11 @@ func (r *rollback) lacksQuorum(ctx context.Context) bool {
 
 // hasRaftGroup reports whether the Java node has started a raft group. Its raft port opens earlier, and
 // loading a large snapshot in between takes minutes.
-func (r *rollback) hasRaftGroup(ctx context.Context) bool {
+func hasRaftGroup(ctx context.Context, address string) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	return slices.ContainsFunc([]string{distro.PersistentGroup, distro.ConfigGroup}, func(group string) bool {
-		_, started, _ := distro.RaftLeader(ctx, distro.MemberAt(r.Self).RaftAddress(), group)
+		_, started, _ := distro.RaftLeader(ctx, distro.MemberAt(address).RaftAddress(), group)
 		return started
 	})
 }

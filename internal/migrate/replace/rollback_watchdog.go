@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"sync"
 	"time"
 
 	"nactor/internal/migrate/distro"
@@ -14,7 +16,7 @@ import (
 
 // When the Java node joins, services move between the other nodes, which would expire their instances. Offline
 // ones have no lease against that, because sending it delays 1.4 subscribers. So the others are paused first,
-// and a watchdog sends the lease if that fails, or this command is killed.
+// and a watchdog sends the lease if that does not happen in time.
 
 type watchdogJob struct {
 	Client  distro.Client
@@ -22,19 +24,40 @@ type watchdogJob struct {
 	Joining string
 }
 
-// Watchdog runs the job of [machine.StartWatchdog]. It takes the identity from the job, and only the transport from c.
-func Watchdog(ctx context.Context, c *distro.Client, input []byte) error {
+// pauseDeadline is how long after the start of Java's raft groups the others must be paused.
+const pauseDeadline = time.Second
+
+// Watchdog runs the job of [machine.StartWatchdog] once the pause is overdue or the input ends.
+// It takes only the transport from c.
+func Watchdog(ctx context.Context, c *distro.Client, input io.Reader) error {
 	var job watchdogJob
-	if err := json.Unmarshal(input, &job); err != nil {
+	if err := json.NewDecoder(input).Decode(&job); err != nil {
 		return fmt.Errorf("read the job, which only nactor upgrade return provides: %w", err)
 	}
 	job.Client.HTTP = c.HTTP
+	parent, orphaned := context.WithCancel(ctx)
+	go func() { // until the input ends
+		defer orphaned()
+		_, _ = io.Copy(io.Discard, input)
+	}()
+	if awaitRaftGroup(parent, job.Joining) == nil {
+		_ = wake.Sleep(parent, pauseDeadline)
+	}
 	ctx, cancel := context.WithTimeout(ctx, raftTimeout)
 	defer cancel()
 	return (&handover.Cluster{Client: &job.Client, Nodes: job.Others}).LeaseOffline(ctx, job.Joining)
 }
 
-// startWatchdog must be called before the Java node is started. release says whether the others are paused.
+func awaitRaftGroup(ctx context.Context, address string) error {
+	return wake.Retry(ctx, 200*time.Millisecond, func() error {
+		if !hasRaftGroup(ctx, address) {
+			return errors.New("the Java node has no raft group yet")
+		}
+		return nil
+	})
+}
+
+// startWatchdog must be called before the Java node is started. The first call of release says whether the others are paused.
 func (r *rollback) startWatchdog() (release func(paused bool), err error) {
 	if len(r.others) < 2 { // no service moves between them
 		return func(bool) {}, nil
@@ -44,16 +67,15 @@ func (r *rollback) startWatchdog() (release func(paused bool), err error) {
 		return nil, err
 	}
 	end, err := r.Env.StartWatchdog(input)
-	return func(paused bool) { r.warn(end(!paused)) }, err
+	var once sync.Once
+	return func(paused bool) { once.Do(func() { r.warn(end(!paused)) }) }, err
 }
 
 // pauseBeforeJoin pauses the others as late as is safe: the Java node starts its raft groups before it listens,
-// and once it listens they may see it as UP. It reports whether that has succeeded before ctx ended.
-func (r *rollback) pauseBeforeJoin(ctx context.Context) bool {
-	return wake.Retry(ctx, 200*time.Millisecond, func() error {
-		if !r.hasRaftGroup(ctx) {
-			return errors.New("the Java node has no raft group yet")
-		}
-		return r.allNodes().PauseOthers(ctx, r.Self)
-	}) == nil
+// and once it listens they may see it as UP.
+func (r *rollback) pauseBeforeJoin(ctx context.Context) error {
+	if err := awaitRaftGroup(ctx, r.Self); err != nil {
+		return err
+	}
+	return wake.Retry(ctx, 200*time.Millisecond, func() error { return r.allNodes().PauseOthers(ctx, r.Self) })
 }

@@ -134,11 +134,7 @@ func upgradeWatchdogCommand() *cobra.Command {
 		Args:   cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			signal.Ignore(syscall.SIGHUP, syscall.SIGTERM) // it ends soon after its parent
-			job, err := io.ReadAll(cmd.InOrStdin())
-			if err != nil {
-				return fmt.Errorf("read the job: %w", err)
-			}
-			return replace.Watchdog(cmd.Context(), &distro.Client{}, job)
+			return replace.Watchdog(cmd.Context(), &distro.Client{}, cmd.InOrStdin())
 		},
 	}
 }
