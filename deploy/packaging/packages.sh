@@ -10,5 +10,5 @@ make --no-print-directory install DESTDIR="$PWD/target/stage" PREFIX=/usr
 install -D -m 644 deploy/packaging/files/nactor.service target/stage/usr/lib/systemd/system/nactor.service
 mkdir -p target/dist
 for kind in deb rpm; do
-    go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2 package --config deploy/packaging/nfpm.yaml --packager "$kind" --target target/dist
+    go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1 package --config deploy/packaging/nfpm.yaml --packager "$kind" --target target/dist
 done
