@@ -40,7 +40,7 @@ issue() { # issue DAYS DIRECTORY...
         -addext subjectAltName=DNS:nacos.example.com,IP:10.0.0.1,IP:10.0.0.2,IP:10.0.0.3
     for dir in "${@:2}"; do cp server.{pem,key} "$dir"; done
 }
-certificate ca 365
+certificate ca 365 -addext keyUsage=critical,keyCertSign # Python requires it
 certificate client 365
 for i in 1 2 3; do
     mkdir -p $i/{conf,target}
