@@ -74,6 +74,9 @@ func (c JavaCommand) SourceOf(home, key string) string {
 	return from
 }
 
+// Setting returns the value that the Java server of a home has for a setting, or "" if it is unset.
+func (c JavaCommand) Setting(home, key string) string { return readJava(home, c, false).value(key) }
+
 // undeclaredKeys are read by rules, and have no [Key].
 var undeclaredKeys = []string{
 	"server.ssl.key-store-type", "server.ssl.trust-store-type", "management.server.port", "management.endpoints.enabled-by-default",

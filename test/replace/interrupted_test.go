@@ -5,8 +5,13 @@ package replace
 import (
 	"context"
 	"fmt"
+	"maps"
+	"net/http"
+	"net/url"
 	"os"
 	"slices"
+	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -14,6 +19,9 @@ import (
 	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+	"nactor/internal/sys/wake"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/loadtest"
 	"nactor/test/harness/proctest"
@@ -165,4 +173,83 @@ func TestRollbackFaultsWithJava(t *testing.T) {
 			c.checkRejoined()
 		})
 	}
+}
+
+// TestRebootInRollbackWithJava restarts a machine while its Java node starts. That must not join the others
+// before they are paused: they would expire the offline instances of the services that move between them.
+func TestRebootInRollbackWithJava(t *testing.T) {
+	tier.Full(t)
+	proctest.Binary(t)
+	for _, storage := range []string{"database", "embedded"} {
+		t.Run(storage, func(t *testing.T) {
+			nodes := javatest.Cluster(t, javatest.Nacos1, javatest.Nacos1, javatest.Nacos1)
+			if storage == "database" {
+				javatest.UseDatabase(t, nodes)
+			}
+			rebootInRollback(t, javatest.StartNodes(t, nodes))
+		})
+	}
+}
+
+func rebootInRollback(t *testing.T, nodes []*javatest.Node) {
+	const services, beatInterval = 24, 11 * time.Second // rare heartbeats leave time for an expiry
+	last, peers := nodes[0], nodes[1:]
+	if err := upgrade(t, last, "replace"); err != nil {
+		t.Fatal(err)
+	}
+	client := nacosclient.New(peers[0].Addr, nacosclient.Options{})
+	t.Cleanup(client.Close)
+	instance := func(i int) url.Values {
+		return url.Values{"serviceName": {fmt.Sprint("DEFAULT_GROUP@@s", i)}, "clusterName": {"DEFAULT"}, "ip": {"127.0.0.1"}, "port": {"1"}, "enabled": {"false"}}
+	}
+	for i := range services {
+		proctest.Eventually(t, proctest.Timeout, "an instance is registered", func() error {
+			_, err := client.Send(t.Context(), http.MethodPost, "/v1/ns/instance", instance(i))
+			return err
+		})
+	}
+	var beats sync.WaitGroup
+	t.Cleanup(beats.Wait)
+	for i := range services {
+		beats.Go(func() {
+			wake.Every(t.Context(), beatInterval, func() {
+				_, _ = client.Send(t.Context(), http.MethodPut, "/v1/ns/instance/beat", instance(i)) // its owner may be paused
+			})
+		})
+	}
+	checkKept := func(d time.Duration, nodes []*javatest.Node) {
+		t.Helper()
+		_ = wake.Sleep(t.Context(), d) // an expired instance does not return
+		for _, n := range nodes {
+			lists, err := javatest.Client().Node(n.Addr).Datums(t.Context())
+			maps.DeleteFunc(lists, func(_ naming.Key, list []distro.Instance) bool { return len(list) == 0 })
+			if len(lists) != services {
+				t.Fatalf("%s has kept %d of %d instances; %v", n.Addr, len(lists), services, err)
+			}
+		}
+	}
+	checkKept(naming.DefaultDeleteTimeout, peers) // the heartbeats that the other node knows grow old
+
+	runsJava := func() bool { java, _ := machine.FindJava(last.Home); return java != nil }
+	cmd := launch(t, last, nil, "return")
+	proctest.Eventually(t, last.Timeout, "Java runs", runsJava)
+	_ = cmd.Process.Kill()
+	_ = cmd.wait()
+	last.Kill()
+	boot := func() {
+		proctest.Eventually(t, proctest.Timeout, "Java has exited", func() bool { return !runsJava() })
+		last.Launch()
+		proctest.Eventually(t, last.Timeout, "Java waits or listens", func() bool {
+			_, err := javatest.Client().Node(last.Addr).Nodes(t.Context())
+			return err == nil || strings.Contains(last.Output(), "Nacos waits for nactor upgrade return")
+		})
+	}
+	boot()
+	checkKept(2*beatInterval, peers)
+	last.Terminate() // a waiting node can be stopped
+	boot()
+	if err := upgrade(t, last, "return"); err != nil {
+		t.Fatal(err)
+	}
+	checkKept(beatInterval, nodes)
 }

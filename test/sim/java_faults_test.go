@@ -130,52 +130,101 @@ func TestReturnResumes(t *testing.T) {
 	})
 }
 
-// Offline instances get a lease only if the command cannot pause the other nodes, because Java would push their lists.
+// Offline instances outlast a fault while Java starts. They get a lease only if Java would not wait for the pause
+// of the other nodes, because those would push their lists.
 func TestReturnKeepsOfflineInstances(t *testing.T) {
 	tier.CI(t)
-	for _, fault := range []string{"none", "killed", "suspended"} {
-		amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
-			const services = 6 // one for each pair of owners
-			last, peers := c.machines[0], c.machines[1:]
-			last.must(byReplace)
-			for i := range services {
-				c.mustSend(peers[0], fmt.Sprint("POST instance?ip=127.0.0.1&port=1&enabled=false&serviceName=s", i))
-			}
-			leased := false
-			live := func(d time.Duration, done func() bool) {
-				for began := time.Now(); time.Since(began) < d && !done(); time.Sleep(500 * time.Millisecond) {
-					for i := range services {
-						_, _ = c.send(peers[0], fmt.Sprint("PUT instance/beat?ip=127.0.0.1&port=1&clusterName=DEFAULT&serviceName=DEFAULT_GROUP@@s", i)) // its owner may be paused
-					}
-					for _, m := range peers {
-						for _, list := range m.simulated().Datums() {
-							leased = leased || len(list) > 0 && list[0].LastBeat > time.Now().UnixMilli()
+	for name, tc := range map[string]struct{ suspended, killed, rebooted, profile bool }{
+		"no fault":            {},
+		"suspended":           {suspended: true},
+		"killed":              {killed: true},
+		"reboot":              {killed: true, rebooted: true},
+		"reboot with profile": {killed: true, rebooted: true, profile: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+				const services = 6 // one for each pair of owners
+				last, peers := c.machines[0], c.machines[1:]
+				if tc.profile {
+					last.configure("spring.profiles.active=production")
+				}
+				last.must(byReplace)
+				for i := range services {
+					c.mustSend(peers[0], fmt.Sprint("POST instance?ip=127.0.0.1&port=1&enabled=false&serviceName=s", i))
+				}
+				leased, lastBeat := false, time.Now()
+				live := func(d time.Duration, done func() bool) {
+					for began := time.Now(); time.Since(began) < d && !done(); time.Sleep(500 * time.Millisecond) {
+						if time.Since(lastBeat) > 14*time.Second { // rare heartbeats leave time for an expiry
+							lastBeat = time.Now()
+							for i := range services {
+								_, _ = c.send(peers[0], fmt.Sprint("PUT instance/beat?ip=127.0.0.1&port=1&clusterName=DEFAULT&serviceName=DEFAULT_GROUP@@s", i)) // its owner may be paused
+							}
+						}
+						for _, m := range peers {
+							for _, list := range m.simulated().Datums() {
+								leased = leased || len(list) > 0 && list[0].LastBeat > time.Now().UnixMilli()
+							}
 						}
 					}
 				}
-			}
-			never := func() bool { return false }
-			live(time.Minute, never) // the heartbeats that the other nodes know grow old
-			cmd := last.launch(byReturn)
-			if fault == "suspended" {
-				cmd.stall.Store(int64(20 * time.Second))
-			}
-			live(commandLimit, last.runsJava)
-			if fault == "killed" {
-				cmd.kill()
-			}
-			live(commandLimit, func() bool { return !cmd.Alive() })
-			live(20*time.Second, never)
-			if err := cmd.wait(); (err != nil) != (fault == "killed") || leased != (fault != "none") {
-				t.Errorf("fault: %s; leased: %t; %v", fault, leased, err)
-			}
-			for _, m := range peers {
-				lists := m.simulated().Datums()
-				maps.DeleteFunc(lists, func(_ naming.Key, list []distro.Instance) bool { return len(list) == 0 })
-				if len(lists) != services {
-					t.Errorf("fault: %s; %s has kept %d of %d instances", fault, m.name, len(lists), services)
+				never := func() bool { return false }
+				live(time.Minute, never) // the heartbeats that the other nodes know grow old
+				cmd := last.launch(byReturn)
+				if tc.suspended {
+					cmd.stall.Store(int64(20 * time.Second))
 				}
-			}
+				live(commandLimit, last.runsJava)
+				lastBeat = time.Time{} // so that none follows right after Java has joined
+				if tc.killed {
+					cmd.kill()
+					if tc.rebooted {
+						last.stop()
+						last.startJava()
+					}
+					live(time.Minute, never)
+					cmd = last.launch(byReturn)
+				}
+				live(commandLimit, func() bool { return !cmd.Alive() })
+				live(20*time.Second, never)
+				if err := cmd.wait(); err != nil || leased != tc.profile {
+					c.t.Errorf("leased: %t, want %t; %v", leased, tc.profile, err)
+				}
+				for _, m := range c.machines {
+					lists := m.simulated().Datums()
+					maps.DeleteFunc(lists, func(_ naming.Key, list []distro.Instance) bool { return len(list) == 0 })
+					if len(lists) != services {
+						c.t.Errorf("%s has kept %d of %d instances", m.name, len(lists), services)
+					}
+				}
+			})
+		})
+	}
+}
+
+// A Java node that a boot starts in a rollback fails no write, and the next run restarts it.
+func TestReturnRestartsWaitingJava(t *testing.T) {
+	tier.CI(t)
+	for _, step := range []int{3, 5} { // before and after it has first listened
+		t.Run(fmt.Sprint("step ", step), func(t *testing.T) {
+			amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
+				last, peer := c.machines[0], c.machines[1]
+				last.must(byReplace)
+				c.returnWithFault(last, step, javaKilled, nil)
+				last.startJava()
+				booted, _ := last.running()
+				for i := range 20 {
+					time.Sleep(time.Second)
+					c.mustSend(peer, fmt.Sprint("POST instance?ip=127.0.0.1&port=1&serviceName=s", i))
+				}
+				last.must(byReturn)
+				if booted.running() {
+					c.t.Error("a node has joined that does not delay its cleaning of empty services")
+				}
+				if distro.GateClosed(last.home) {
+					c.t.Error("the next boot would start no server")
+				}
+			})
 		})
 	}
 }

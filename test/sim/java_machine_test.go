@@ -3,12 +3,10 @@
 package sim
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"os"
@@ -275,7 +273,6 @@ func (c *command) env() *local.Env {
 		c.exitIfKilled()
 		return m.signal(pid, s)
 	}
-	env.StartWatchdog = c.startWatchdog
 	env.RunningServer = func(string) (pid int, address string, err error) {
 		if _, server := m.running(); server != nil {
 			return server.pid, m.address, nil
@@ -297,28 +294,6 @@ func (c *command) env() *local.Env {
 	env.SettingsChanged = func(*settings.Config) bool { return false }
 	env.SavedToken = func(string) string { return "" }
 	return &env
-}
-
-// startWatchdog runs the job from a host of its own, which outlives the command.
-func (c *command) startWatchdog(job []byte) (release func(run bool) error, _ error) {
-	host := c.m.w.net.Boot("watchdog on " + c.m.name)
-	ctx, kill := context.WithCancel(network.With(context.Background(), host.Network()))
-	client := &distro.Client{HTTP: &http.Client{Transport: &http.Transport{DialContext: host.DialContext, DisableKeepAlives: true}}}
-	rest, input := io.Pipe()
-	exited := make(chan error, 1)
-	go func() { exited <- replace.Watchdog(ctx, client, io.MultiReader(bytes.NewReader(job), rest)) }()
-	return func(run bool) error { // a killed command runs its deferred calls too
-		defer host.Kill()
-		defer kill()
-		if !run {
-			kill()
-			input.Close()
-			<-exited
-			return nil
-		}
-		input.Close()
-		return <-exited
-	}, nil
 }
 
 // Listen opens a port of the machine. If no server runs, it has the machine's address until Close.

@@ -32,7 +32,7 @@ type Client struct {
 	IdentityValue string
 	Token         string        // an administrator's token; needed only with authentication
 	ContextPath   string        // "/" for the root; defaults to /nacos
-	HTTP          *http.Client  `json:"-"` // defaults to a shared client without a proxy
+	HTTP          *http.Client  // defaults to a shared client without a proxy
 	Timeout       time.Duration // per request; defaults to 30 s
 }
 

@@ -30,7 +30,7 @@ const (
 var joinBean []byte
 
 // accountsBean makes a node load its users and roles before it serves. Otherwise it rejects clients for 5 s.
-// joinBean imports it.
+// joinBean and gateBean import it.
 //
 //go:embed nactor-accounts.xml
 var accountsBean []byte
@@ -80,8 +80,8 @@ func writeBean(home, name string, bean []byte) error {
 	return files.WriteAtomic(filepath.Join(home, name), bean, 0o644)
 }
 
-// CancelJoin undoes [PrepareJoin], and deletes the snapshot of [PrepareHome] unless Java has used it. Both
-// are outdated once Nactor runs again: Java would replay the deletions since then as new ones.
+// CancelJoin undoes [PrepareJoin] and [InstallGate], and deletes the snapshot of [PrepareHome] unless Java has
+// used it. All are outdated once Nactor runs again: Java would replay the deletions since then as new ones.
 func CancelJoin(home string) error {
 	if err := removeJoinSettings(home); err != nil || !WrittenByNactor(home) {
 		return err
@@ -91,13 +91,17 @@ func CancelJoin(home string) error {
 
 // removeJoinSettings keeps the beans while a setting names one, because Java would not start without them.
 func removeJoinSettings(home string) error {
+	if err := OpenGate(home); err != nil {
+		return err
+	}
 	err := setJoinSettings(home, "")
 	text, _ := os.ReadFile(filepath.Join(home, joinSettingsFile))
-	if err != nil && !strings.HasPrefix(string(text), accountsSettings) { // those may stay in a read-only conf
+	harmless := strings.HasPrefix(string(text), accountsSettings) || strings.HasPrefix(string(text), gateSettings)
+	if err != nil && !harmless { // those may stay in a read-only conf
 		return err
 	}
 	moved, _ := os.ReadFile(filepath.Join(home, mainSettingsFile))
-	for _, name := range []string{joinBeanFile, accountsBeanFile} { // the first imports the second
+	for _, name := range []string{joinBeanFile, gateBeanFile, accountsBeanFile} { // the others import the last
 		if strings.Contains(string(text)+string(moved), name) {
 			return nil
 		}
@@ -121,7 +125,7 @@ func setJoinSettings(home, settings string) error {
 	if statErr == nil {
 		mode = info.Mode().Perm()
 	}
-	switch text := settings + strings.NewReplacer(joinSettings, "", accountsSettings, "", raftFirstSettings, "", warmUpSettings, "").Replace(string(old)); text {
+	switch text := settings + strings.NewReplacer(joinSettings, "", accountsSettings, "", gateSettings, "", raftFirstSettings, "", warmUpSettings, "").Replace(string(old)); text {
 	case string(old):
 		return nil
 	case "":

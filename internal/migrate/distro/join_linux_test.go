@@ -11,7 +11,7 @@ import (
 
 // A conf that has become read-only fails a rollback only if Java would wait for its raft group.
 func TestSettingsThatCannotBeRemoved(t *testing.T) {
-	for settings, fails := range map[string]bool{accountsSettings: false, joinSettings: true} {
+	for settings, fails := range map[string]bool{accountsSettings: false, gateSettings: false, joinSettings: true} {
 		home := t.TempDir()
 		conf := filepath.Join(home, "conf")
 		if err := errors.Join(os.Mkdir(conf, 0o755), os.WriteFile(filepath.Join(home, joinSettingsFile), []byte(settings), 0o644),

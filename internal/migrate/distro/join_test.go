@@ -42,6 +42,19 @@ func TestPrepareJoin(t *testing.T) {
 	}
 }
 
+// A gate that nobody would open does not outlast a start of Nactor.
+func TestCancelJoinRemovesTheGate(t *testing.T) {
+	home := javaHome(t)
+	if err := errors.Join(InstallGate(home), CloseGate(home)); err != nil {
+		t.Fatal(err)
+	}
+	checkFiles(t, home, map[string]int{joinSettingsFile: 1, beanFiles: 2, gateMarker: 1})
+	if err := CancelJoin(home); err != nil {
+		t.Fatal(err)
+	}
+	checkFiles(t, home, map[string]int{joinSettingsFile: 0, beanFiles: 0, gateMarker: 0})
+}
+
 func TestBeansStayIfTheirSettingWasMoved(t *testing.T) {
 	home := javaHome(t)
 	if err := errors.Join(PrepareJoin(home), os.WriteFile(filepath.Join(home, mainSettingsFile), []byte(accountsSettings), 0o644), CancelJoin(home)); err != nil {

@@ -10,7 +10,8 @@
   <bean id="lifecycleProcessor" class="org.springframework.context.support.DefaultLifecycleProcessor" lazy-init="true" depends-on="nactorAccounts"/>
   <bean id="nactorAccounts" class="java.util.concurrent.atomic.AtomicBoolean" lazy-init="true">
     <constructor-arg type="boolean" value="#{
-      containsObject('serverMemberManager') and @serverMemberManager.self.extendInfo['version'].startsWith('1.4.')
+      (!containsObject('nactorGate') or @nactorGate != null)
+      and containsObject('serverMemberManager') and @serverMemberManager.self.extendInfo['version'].startsWith('1.4.')
       and {@nacosUserDetailsServiceImpl, @nacosRoleServiceImpl}.![{#cache = #this,
         class.declaredMethods.?[name == 'reload'].![{setAccessible(true), invoke(#cache)}]}] != null
     }"/>

@@ -117,12 +117,8 @@ func (c *Cluster) LeaseOffline(ctx context.Context, joining string) error {
 	return parallel(c.Nodes, func(_ int, address string) error {
 		node := c.Client.Node(address)
 		return retry(ctx, "lease the offline instances of "+address, func() error {
-			members, membersErr := node.Nodes(ctx)
-			if slices.Contains(distro.RingOf(members), joining) {
-				return nil // it gets their heartbeats, and may be changing the lists
-			}
 			lists, err := node.Datums(ctx)
-			if err := errors.Join(membersErr, err); err != nil {
+			if err != nil {
 				return err
 			}
 			maps.DeleteFunc(lists, func(_ naming.Key, list []distro.Instance) bool { return !isOffline(list) })

@@ -140,7 +140,9 @@ func remove(home, name string) error {
 }
 
 // InRollback reports whether a rollback of the home has begun and not ended.
-func InRollback(home string) bool { return exists(filepath.Join(home, membersBackup)) }
+func InRollback(home string) bool {
+	return exists(filepath.Join(home, membersBackup)) || distro.GateClosed(home) // the gate closes first
+}
 
 // Members returns the addresses in the home's cluster.conf, if it has one.
 func Members(home string) []string {
@@ -192,7 +194,7 @@ func EndRollback(home string) error {
 	if err := RestoreMembers(home); err != nil {
 		return err
 	}
-	return errors.Join(remove(home, firstNodeMarker), remove(home, membersBackup))
+	return errors.Join(distro.OpenGate(home), remove(home, firstNodeMarker), remove(home, membersBackup))
 }
 
 func exists(name string) bool {

@@ -47,9 +47,6 @@ type Env struct {
 	Start    func(home string, c Command) (pid int, exited <-chan error, err error)
 	Signal   func(pid int, s syscall.Signal) error
 
-	// StartWatchdog is [StartWatchdog].
-	StartWatchdog func(job []byte) (release func(run bool) error, err error)
-
 	// Launchers is [launcher.Inspect].
 	Launchers func(home string, pid int) launcher.Survey
 

@@ -38,6 +38,9 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 	if err := wake.Retry(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
 		return "", err
 	}
+	if err := r.discardWaitingJava(ctx); err != nil {
+		return "", err
+	}
 	if err := r.checkJavaStarts(); err != nil {
 		return "", err
 	}
@@ -107,6 +110,7 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 		}
 	}
 	resuming := r.inProgress && len(r.others) > 0
+	alone := len(r.others)+len(r.nactor) == 0
 	quorumMayBeLost := !hasLeader && len(r.unreachable) > 0
 	switch {
 	case incomplete != "" && !resuming && !quorumMayBeLost:
@@ -118,7 +122,9 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 			strings.Join(r.unreachable, ", "))
 	case pausedErr != nil && !r.inProgress:
 		return pausedErr
-	case len(r.others)+len(r.nactor) == 0:
+	case alone && distro.GateClosed(r.Home):
+		return errors.New("no other node responds, so the Java node has nowhere to get its data: start the other nodes first")
+	case alone:
 		return errors.New("no other node responds, so the Java node has nowhere to get its data. " +
 			"If Java was the last server to run here, start it with bin/startup.sh: it still has its data")
 	}

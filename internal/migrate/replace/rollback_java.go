@@ -41,11 +41,6 @@ func (r *rollback) javaCommand() (machine.Command, error) {
 
 // startJava starts the Java node and returns when it listens.
 func (r *rollback) startJava(ctx context.Context) (string, error) {
-	release, err := r.startWatchdog()
-	if err != nil {
-		return "", err
-	}
-	defer release(false)
 	pid, logOffset := 0, machine.OutputSize(r.Home)
 	if r.JavaProc != nil {
 		pid = r.JavaProc.PID
@@ -57,7 +52,10 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		if err := r.prepareHome(ctx); err != nil {
 			return "", err
 		}
-		if err := machine.Uninstall(r.Home); err != nil { // only now, because a reboot would start Java on its old data
+		if len(r.others) > 0 {
+			r.installGate(ctx, c)
+		}
+		if err := machine.Uninstall(r.Home); err != nil { // only now, because a reboot would start Java unprepared
 			return "", err
 		}
 		var members []string
@@ -72,7 +70,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 			r.warn(javahome.DisableDefaultAdmin(r.Home))
 		} else { // an earlier attempt may have been the first node
 			r.warn(javahome.EnableDefaultAdmin(r.Home))
-			if r.Config.Access.Required {
+			if r.Config.Access.Required && len(r.others) == 0 { // otherwise the gate does it
 				r.warn(distro.PreloadAccounts(r.Home))
 			}
 		}
@@ -96,11 +94,12 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	wait, stopWaiting := r.WatchJavaStart(ctx)
 	var joinWG sync.WaitGroup
 	var joinErr error // why it has not joined the raft groups
+	var gateErr error
 	joinedAll := make(chan struct{})
 	if len(r.others) > 0 {
 		joinWG.Go(func() {
-			if r.pauseBeforeJoin(wait) == nil { // repeated in the next step
-				release(true)
+			if gateErr = r.openGate(wait); gateErr != nil {
+				stopWaiting()
 			}
 		})
 		joinWG.Go(func() { // a node that is missing from a raft group waits for it before it listens
@@ -111,7 +110,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	}
 	lastCheck, failed := time.Now(), false
 	var raftSince time.Time // when it started a raft group
-	err = wake.Retry(wait, 50*time.Millisecond, func() error {
+	err := wake.Retry(wait, 50*time.Millisecond, func() error {
 		failed = errors.Is(r.Env.Signal(pid, 0), syscall.ESRCH)
 		if !failed && time.Since(lastCheck) > time.Second {
 			lastCheck, failed = time.Now(), machine.StartFailed(r.Home, logOffset)
@@ -133,8 +132,14 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	})
 	stopWaiting()
 	joinWG.Wait()
+	if len(r.others) > 0 && !r.javaServes {
+		r.warn(distro.CloseGate(r.Home))
+	}
 	if err == nil {
 		err = javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches())
+	}
+	if !failed && err != nil {
+		err = errors.Join(gateErr, err)
 	}
 	if failed || err != nil && ctx.Err() == nil {
 		err = cmp.Or(err, fmt.Errorf("the Java node has failed to start: see %s/logs/start.out", r.Home))

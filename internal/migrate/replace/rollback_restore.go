@@ -145,8 +145,10 @@ func (r *rollback) serve(ctx context.Context) error {
 		if err == nil {
 			_, err = r.clientFor(r.Address()).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
 		}
-		r.javaServes = err == nil
-		return err
+		if r.javaServes = err == nil; !r.javaServes {
+			return err
+		}
+		return distro.OpenGate(r.Home)
 	})
 }
 

@@ -73,6 +73,7 @@ type Options struct {
 	Quirks        Quirks                 // see also SetQuirks
 	Witnesses     bool                   // it asks the other members of the raft group to count toward the quorum
 	Abort         <-chan struct{}        // if closed, aborts a start that is still waiting to listen
+	Gated         func() bool            // if set, the node listens only once it returns false; see distro.CloseGate
 	LocalSwitches json.RawMessage        // node-local switches in its home; defaults to the group's
 	Auth          *Auth                  // nil disables authentication
 	HTTP          http.RoundTripper
@@ -193,13 +194,19 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 	n.server = &http.Server{Handler: n.routes(), ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)}
 	n.grpc = grpc.NewServer(grpc.UnknownServiceHandler(n.serveRaft))
 	n.wg.Go(func() { n.grpc.Serve(raftLn) })
-	for !slices.Contains(n.Raft.Peers(), address) {
-		select {
-		case <-time.After(10 * time.Millisecond):
-		case <-o.Abort:
-			n.Stop()
-			return n
+	abortedWhile := func(waits func() bool) bool {
+		for waits != nil && waits() {
+			select {
+			case <-time.After(10 * time.Millisecond):
+			case <-o.Abort:
+				n.Stop()
+				return true
+			}
 		}
+		return false
+	}
+	if abortedWhile(func() bool { return !slices.Contains(n.Raft.Peers(), address) }) {
+		return n
 	}
 	n.Raft.follow(n)
 	if o.Empty && o.RaftFirst && o.Quirks.ReplayTime > 0 {
@@ -207,6 +214,9 @@ func Start(t testing.TB, address string, members []string, o Options) *Node {
 		n.wg.Go(func() { n.replay(snapshotSeq(o.Home), o.Quirks.ReplayTime) })
 	}
 	loaded := o.Empty && wake.Sleep(ctx, n.timing.Load) == nil && n.load() // before it listens, like a real node
+	if abortedWhile(o.Gated) {
+		return n
+	}
 	ln, err := o.Network.Listen(address)
 	if err != nil {
 		n.Stop()

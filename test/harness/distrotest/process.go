@@ -90,6 +90,9 @@ func (s *Processes) Run(args []string, on network.Network, ended <-chan struct{}
 		return
 	}
 	extra, _ := os.ReadFile(filepath.Join(home, "conf/application-default.properties"))
+	if settings.GetString("spring.profiles.active", "") != "" {
+		extra = nil
+	}
 	modTime := membersModTime(home) // before reading the file, so that no change is missed
 	list := readMembers(home)
 	raft := s.join(empty, list)
@@ -112,6 +115,7 @@ func (s *Processes) Run(args []string, on network.Network, ended <-chan struct{}
 		WarmUp:    warmUp || strings.Contains(string(extra), "nacos.naming.data.warmup=true"),
 		SelfJoin:  !warmUp, // nactor upgrade return must also cope with a release that does not
 		RaftFirst: strings.Contains(string(extra), "conf/nactor-join.xml"),
+		Gated:     func() bool { return strings.Contains(string(extra), "conf/nactor-gate.xml") && distro.GateClosed(home) },
 	})
 	defer node.Stop()
 	s.mu.Lock()

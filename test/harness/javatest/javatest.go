@@ -286,6 +286,12 @@ func (n *Node) Configure(lines string) {
 
 func (n *Node) outputFile() string { return filepath.Join(n.Home, "logs/start.out") }
 
+// Output returns what Java has printed since the last Launch.
+func (n *Node) Output() string {
+	text, _ := os.ReadFile(n.outputFile())
+	return string(text[min(int(n.outputSize), len(text)):])
+}
+
 func (n *Node) tail() string {
 	text, err := os.ReadFile(n.outputFile())
 	if err != nil {

@@ -41,7 +41,7 @@ Any other Nacos, such as 2.x with embedded storage: start Nactor beside it, and 
 "nactor import" or "nactor bridge". See docs/migration.md.`,
 	}
 	c.AddCommand(upgradeStatusCommand(), upgradePreflightCommand(), upgradeReplaceCommand(), upgradeStopCommand(), upgradeReturnCommand(),
-		upgradeAcceptLossCommand(), upgradeRepairReplicasCommand(), upgradeCheckStopCommand(), upgradeWatchdogCommand())
+		upgradeAcceptLossCommand(), upgradeRepairReplicasCommand(), upgradeCheckStopCommand())
 	return c
 }
 

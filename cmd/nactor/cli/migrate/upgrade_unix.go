@@ -125,20 +125,6 @@ func upgradeCheckStopCommand() *cobra.Command {
 	return c
 }
 
-// upgradeWatchdogCommand is run by [machine.StartWatchdog].
-func upgradeWatchdogCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:    "watchdog",
-		Short:  "Protect offline instances if nactor upgrade return is killed",
-		Hidden: true,
-		Args:   cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			signal.Ignore(syscall.SIGHUP, syscall.SIGTERM) // it ends soon after its parent
-			return replace.Watchdog(cmd.Context(), &distro.Client{}, cmd.InOrStdin())
-		},
-	}
-}
-
 func upgradeReturnCommand() *cobra.Command {
 	var o machine.Options
 	var identity identityFlag
@@ -269,8 +255,6 @@ var ReplaceEnv = &machine.Env{
 	Install:   func(home string) (string, error) { return machine.Install(home, bin.Scripts) },
 	Start:     machine.Start,
 	Signal:    syscall.Kill,
-
-	StartWatchdog: machine.StartWatchdog,
 
 	RunningServer: homedir.RunningServer,
 	ServerAddress: homedir.ServerAddress,

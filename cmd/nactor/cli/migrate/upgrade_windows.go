@@ -30,12 +30,6 @@ func upgradeCheckStopCommand() *cobra.Command {
 	return c
 }
 
-func upgradeWatchdogCommand() *cobra.Command {
-	c := unsupportedCommand("watchdog", "Protect offline instances if nactor upgrade return is killed (Linux only)")
-	c.Hidden = true
-	return c
-}
-
 func upgradeReturnCommand() *cobra.Command {
 	return unsupportedCommand("return", "Roll a node back to Java Nacos (Linux only)")
 }

@@ -1,0 +1,62 @@
+package distro
+
+import (
+	_ "embed"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"nactor/internal/sys/files"
+)
+
+// The gate keeps a starting Java node from listening. It is in the home, so it outlasts the command
+// that has closed it, and a reboot.
+const (
+	gateBeanFile = "conf/nactor-gate.xml"
+	gateMarker   = "data/java-gate"
+	gateSettings = beanSetting + gateBeanFile + "\n"
+)
+
+//go:embed nactor-gate.xml
+var gateBean []byte
+
+// InstallGate makes the Java node of a home honor [CloseGate]. It includes [PreloadAccounts], and lasts
+// until the next [PrepareHome] or [CancelJoin].
+func InstallGate(home string) error {
+	err := errors.Join(writeBean(home, accountsBeanFile, accountsBean), writeBean(home, gateBeanFile, gateBean))
+	if err == nil {
+		err = setJoinSettings(home, gateSettings)
+	}
+	if err != nil {
+		return fmt.Errorf("make Java wait until the other nodes are paused: %w", err)
+	}
+	return nil
+}
+
+// LoadsGate reports whether a Java node loads the gate, given the lookup of its settings. A Spring
+// profile hides the file that names it.
+func LoadsGate(setting func(key string) string) bool {
+	return strings.Contains(setting("spring.main.sources"), gateBeanFile)
+}
+
+// CloseGate makes a starting Java node start its raft groups, and then wait for [OpenGate] before it listens.
+func CloseGate(home string) error {
+	if err := files.WriteAtomic(filepath.Join(home, gateMarker), nil, 0o644); err != nil {
+		return fmt.Errorf("keep Java from listening: %w", err)
+	}
+	return nil
+}
+
+// GateClosed reports whether [CloseGate] is in effect.
+func GateClosed(home string) bool { return exists(home, gateMarker) }
+
+// OpenGate lets the Java node of a home listen. It is idempotent.
+func OpenGate(home string) error {
+	if err := os.Remove(filepath.Join(home, gateMarker)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("let Java listen: %w", err)
+	}
+	return nil
+}
