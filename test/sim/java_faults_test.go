@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/javahome"
 	"nactor/internal/naming"
+	"nactor/internal/sys/network"
 	"nactor/test/harness/loadtest"
 	"nactor/test/harness/tier"
 )
@@ -227,6 +229,26 @@ func TestReturnRestartsWaitingJava(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A rerun keeps a starting Java node that the other one needs for its quorum.
+func TestReturnKeepsJavaForTheQuorum(t *testing.T) {
+	tier.CI(t)
+	amongJava(t, *firstSeed, threeNodes[:2], func(c *javaCluster) {
+		m, peer := c.machines[0], c.machines[1]
+		m.must(byReplace)
+		c.returnWithFault(m, 5, commandKilled, nil)
+		m.stop()
+		c.eventually("the peer has no leader", func() bool {
+			return handover.CheckLeader(network.With(c.t.Context(), c.network), peer.address) != nil
+		})
+		m.startJava()
+		booted, _ := m.running()
+		m.must(byReturn)
+		if !booted.running() {
+			c.t.Error("the node was killed while its peer had no quorum")
+		}
+	})
 }
 
 // TestReturnFaults injects each fault in each step of the rollback of the first, second and last node.

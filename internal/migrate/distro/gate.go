@@ -16,7 +16,7 @@ import (
 // that has closed it, and a reboot.
 const (
 	gateBeanFile = "conf/nactor-gate.xml"
-	gateMarker   = "data/java-gate"
+	GateFile     = "data/java-gate" // exists while the gate is closed
 	gateSettings = beanSetting + gateBeanFile + "\n"
 )
 
@@ -24,7 +24,7 @@ const (
 var gateBean []byte
 
 // InstallGate makes the Java node of a home honor [CloseGate]. It includes [PreloadAccounts], and lasts
-// until the next [PrepareHome] or [CancelJoin].
+// until [CancelJoin], or a [PrepareHome] while the gate is open.
 func InstallGate(home string) error {
 	err := errors.Join(writeBean(home, accountsBeanFile, accountsBean), writeBean(home, gateBeanFile, gateBean))
 	if err == nil {
@@ -44,18 +44,18 @@ func LoadsGate(setting func(key string) string) bool {
 
 // CloseGate makes a starting Java node start its raft groups, and then wait for [OpenGate] before it listens.
 func CloseGate(home string) error {
-	if err := files.WriteAtomic(filepath.Join(home, gateMarker), nil, 0o644); err != nil {
+	if err := files.WriteAtomic(filepath.Join(home, GateFile), nil, 0o644); err != nil {
 		return fmt.Errorf("keep Java from listening: %w", err)
 	}
 	return nil
 }
 
 // GateClosed reports whether [CloseGate] is in effect.
-func GateClosed(home string) bool { return exists(home, gateMarker) }
+func GateClosed(home string) bool { return exists(home, GateFile) }
 
 // OpenGate lets the Java node of a home listen. It is idempotent.
 func OpenGate(home string) error {
-	if err := os.Remove(filepath.Join(home, gateMarker)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(filepath.Join(home, GateFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("let Java listen: %w", err)
 	}
 	return nil

@@ -83,6 +83,9 @@ func writeBean(home, name string, bean []byte) error {
 // CancelJoin undoes [PrepareJoin] and [InstallGate], and deletes the snapshot of [PrepareHome] unless Java has
 // used it. All are outdated once Nactor runs again: Java would replay the deletions since then as new ones.
 func CancelJoin(home string) error {
+	if err := OpenGate(home); err != nil {
+		return err
+	}
 	if err := removeJoinSettings(home); err != nil || !WrittenByNactor(home) {
 		return err
 	}
@@ -91,8 +94,8 @@ func CancelJoin(home string) error {
 
 // removeJoinSettings keeps the beans while a setting names one, because Java would not start without them.
 func removeJoinSettings(home string) error {
-	if err := OpenGate(home); err != nil {
-		return err
+	if GateClosed(home) { // it must hold while a rollback prepares the home again
+		return nil
 	}
 	err := setJoinSettings(home, "")
 	text, _ := os.ReadFile(filepath.Join(home, joinSettingsFile))

@@ -42,17 +42,17 @@ func TestPrepareJoin(t *testing.T) {
 	}
 }
 
-// A gate that nobody would open does not outlast a start of Nactor.
-func TestCancelJoinRemovesTheGate(t *testing.T) {
+// A closed gate outlasts the next attempt of a rollback, but not a start of Nactor.
+func TestGateLifetime(t *testing.T) {
 	home := javaHome(t)
-	if err := errors.Join(InstallGate(home), CloseGate(home)); err != nil {
+	if err := errors.Join(InstallGate(home), CloseGate(home), PrepareHome(t.Context(), home, nil, nil)); err != nil {
 		t.Fatal(err)
 	}
-	checkFiles(t, home, map[string]int{joinSettingsFile: 1, beanFiles: 2, gateMarker: 1})
+	checkFiles(t, home, map[string]int{joinSettingsFile: 1, beanFiles: 2, GateFile: 1})
 	if err := CancelJoin(home); err != nil {
 		t.Fatal(err)
 	}
-	checkFiles(t, home, map[string]int{joinSettingsFile: 0, beanFiles: 0, gateMarker: 0})
+	checkFiles(t, home, map[string]int{joinSettingsFile: 0, beanFiles: 0, GateFile: 0})
 }
 
 func TestBeansStayIfTheirSettingWasMoved(t *testing.T) {

@@ -33,9 +33,7 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 		return "", err
 	}
 	r.inProgress = r.inProgress || javahome.InRollback(r.Home) || pid == 0 && !r.isMember()
-	wait, cancel := context.WithTimeout(ctx, settleTimeout)
-	defer cancel()
-	if err := wake.Retry(wait, time.Second, func() error { return r.checkMembers(ctx) }); err != nil {
+	if err := r.awaitMembers(ctx); err != nil {
 		return "", err
 	}
 	if err := r.discardWaitingJava(ctx); err != nil {
@@ -78,6 +76,13 @@ func (r *rollback) checkJavaStarts() error {
 	return nil
 }
 
+// awaitMembers repeats checkMembers for at most settleTimeout.
+func (r *rollback) awaitMembers(ctx context.Context) error {
+	wait, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	return wake.Retry(wait, time.Second, func() error { return r.checkMembers(ctx) })
+}
+
 // checkMembers returns an error unless the local node can be rolled back now. A rollback that has
 // already started may continue even if other nodes are unhealthy, because they may be waiting for
 // this one.
@@ -114,6 +119,9 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 	quorumMayBeLost := !hasLeader && len(r.unreachable) > 0
 	switch {
 	case incomplete != "" && !resuming && !quorumMayBeLost:
+		if distro.GateClosed(r.Home) { // with nacos.naming.data.warmup, a restarted node needs a peer
+			incomplete += fmt.Sprintf(". If it has restarted and waits for this node, delete %s/%s", r.Home, distro.GateFile)
+		}
 		return errors.New(incomplete)
 	case len(r.unreachable) > 0 && !r.inProgress:
 		return fmt.Errorf("%s does not respond or is not ready: "+

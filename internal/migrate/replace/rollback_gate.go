@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/sys/wake"
 )
@@ -54,6 +55,9 @@ func (r *rollback) discardWaitingJava(ctx context.Context) error {
 	if r.JavaProc == nil || !distro.GateClosed(r.Home) || !isDown(ctx, r.Self) {
 		return nil
 	}
+	if len(r.others) > 0 && handover.CheckLeader(ctx, r.others[0]) != nil {
+		return nil // it may still be starting, and their quorum needs its log
+	}
 	if owner := r.Owner(); owner != nil {
 		if r.OwnerStopCommand() == "" {
 			return machine.Usagef("the Java node must start over, and %s would restart it too early: "+
@@ -66,5 +70,8 @@ func (r *rollback) discardWaitingJava(ctx context.Context) error {
 	if err := r.abandon(ctx, r.JavaProc.PID); err != nil {
 		return err
 	}
-	return r.AwaitJavaExit(ctx)
+	if err := r.AwaitJavaExit(ctx); err != nil {
+		return err
+	}
+	return r.awaitMembers(ctx) // abandon forgets those that do not respond
 }

@@ -49,6 +49,11 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
+		if len(r.others) == 0 { // an earlier attempt may have been a later node
+			if err := distro.OpenGate(r.Home); err != nil {
+				return "", err
+			}
+		}
 		if err := r.prepareHome(ctx); err != nil {
 			return "", err
 		}
