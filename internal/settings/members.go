@@ -102,7 +102,7 @@ func parsePeer(s string, defaultPort int) (Peer, string) {
 // validHost reports whether s is an IP address or could be a host name.
 func validHost(s string) bool {
 	if _, err := netip.ParseAddr(s); err == nil {
-		return true
+		return !strings.ContainsAny(s, "[]") // netip takes any text as a zone
 	}
 	if s == "" || len(s) > 253 || strings.Trim(s, "0123456789.") == "" {
 		return false // 10.0.0 and 10.0.0.256 are mistyped addresses, not names

@@ -42,6 +42,7 @@ func TestClusterConfErrors(t *testing.T) {
 		"a b":                        `is not an address`,
 		"[10.0.0.1]:8848":            `is not an address`,
 		"[::1":                       `is not an address`,
+		"fe80::1%eth0]:8848":         `is not an address`,
 		"::1:zz":                     `is not an address`,
 		"-x":                         `is not an address`,
 	} {
