@@ -180,13 +180,20 @@ func TestRollbackFaultsWithJava(t *testing.T) {
 func TestRebootInRollbackWithJava(t *testing.T) {
 	tier.Full(t)
 	proctest.Binary(t)
+	withEachStorage(t, 3, "spring.profiles.active=production", rebootInRollback) // a profile must not hide the gate
+}
+
+func withEachStorage(t *testing.T, size int, settings string, test func(*testing.T, []*javatest.Node)) {
 	for _, storage := range []string{"database", "embedded"} {
 		t.Run(storage, func(t *testing.T) {
-			nodes := javatest.Cluster(t, javatest.Nacos1, javatest.Nacos1, javatest.Nacos1)
+			nodes := javatest.Cluster(t, slices.Repeat([]string{javatest.Nacos1}, size)...)
 			if storage == "database" {
 				javatest.UseDatabase(t, nodes)
 			}
-			rebootInRollback(t, javatest.StartNodes(t, nodes))
+			for _, n := range nodes {
+				n.Configure(settings)
+			}
+			test(t, javatest.StartNodes(t, nodes))
 		})
 	}
 }
@@ -230,26 +237,85 @@ func rebootInRollback(t *testing.T, nodes []*javatest.Node) {
 	}
 	checkKept(naming.DefaultDeleteTimeout, peers) // the heartbeats that the other node knows grow old
 
-	runsJava := func() bool { java, _ := machine.FindJava(last.Home); return java != nil }
-	cmd := launch(t, last, nil, "return")
-	proctest.Eventually(t, last.Timeout, "Java runs", runsJava)
-	_ = cmd.Process.Kill()
-	_ = cmd.wait()
-	last.Kill()
-	boot := func() {
-		proctest.Eventually(t, proctest.Timeout, "Java has exited", func() bool { return !runsJava() })
-		last.Launch()
-		proctest.Eventually(t, last.Timeout, "Java waits or listens", func() bool {
-			_, err := javatest.Client().Node(last.Addr).Nodes(t.Context())
-			return err == nil || strings.Contains(last.Output(), "Nacos waits for nactor upgrade return")
-		})
-	}
-	boot()
+	killInStart(t, last)
+	boot(t, last)
 	checkKept(2*beatInterval, peers)
 	last.Terminate() // a waiting node can be stopped
-	boot()
+	boot(t, last)
 	if err := upgrade(t, last, "return"); err != nil {
 		t.Fatal(err)
 	}
 	checkKept(beatInterval, nodes)
+}
+
+// TestPowerCutInRollbackWithJava restarts both machines of a cluster while one waits at the gate. With
+// warm-up, the other serves only once it has loaded the instances of that one.
+func TestPowerCutInRollbackWithJava(t *testing.T) {
+	tier.Full(t)
+	proctest.Binary(t)
+	withEachStorage(t, 2, distro.WarmUpKey+"=true", powerCutInRollback)
+}
+
+func powerCutInRollback(t *testing.T, nodes []*javatest.Node) {
+	last, peer := nodes[0], nodes[1]
+	const services = 8
+	for i := range services {
+		proctest.Eventually(t, proctest.Timeout, "an instance is registered", func() error {
+			return proctest.OK(proctest.Send(peer.Addr, "", http.MethodPost, fmt.Sprint("/nacos/v1/ns/instance?ephemeral=false&ip=127.0.0.1&port=7&serviceName=s", i), ""))
+		})
+	}
+	if err := upgrade(t, last, "replace"); err != nil {
+		t.Fatal(err)
+	}
+	killInStart(t, last)
+	peer.Kill()
+	boot(t, last, peer)
+	if javatest.Client().Node(peer.Addr).CheckUp(t.Context()) == nil {
+		t.Fatal("the peer does not need the waiting node")
+	}
+	if err := upgrade(t, last, "return"); err != nil {
+		t.Fatal(err)
+	}
+	for _, n := range nodes {
+		for i := range services {
+			a, err := proctest.Send(n.Addr, "", http.MethodGet, fmt.Sprint("/nacos/v1/ns/instance/list?serviceName=s", i), "")
+			if err != nil || !strings.Contains(a.Body, `"port":7`) {
+				t.Errorf("%s lacks the instance of s%d: %v, %v", n.Addr, i, a, err)
+			}
+		}
+	}
+}
+
+func runsJava(n *javatest.Node) bool {
+	java, _ := machine.FindJava(n.Home)
+	return java != nil
+}
+
+// killInStart runs upgrade return, and kills it and Java as soon as that runs.
+func killInStart(t *testing.T, n *javatest.Node) {
+	t.Helper()
+	cmd := launch(t, n, nil, "return")
+	proctest.Eventually(t, n.Timeout, "Java runs", func() bool { return runsJava(n) })
+	_ = cmd.Process.Kill()
+	_ = cmd.wait()
+	n.Kill()
+}
+
+// boot starts Java nodes that have been told to stop. The first must wait at the gate, and the others listen.
+func boot(t *testing.T, nodes ...*javatest.Node) {
+	t.Helper()
+	for _, n := range nodes {
+		proctest.Eventually(t, proctest.Timeout, "Java has exited", func() bool { return !runsJava(n) })
+		n.Launch()
+	}
+	for i, n := range nodes {
+		waits := func() bool { return strings.Contains(n.Output(), "Nacos waits for nactor upgrade return") }
+		proctest.Eventually(t, n.Timeout, "Java waits or listens", func() bool {
+			_, err := javatest.Client().Node(n.Addr).Nodes(t.Context())
+			return err == nil || waits()
+		})
+		if waits() != (i == 0) {
+			t.Fatalf("%s waits at the gate: %t", n.Addr, waits())
+		}
+	}
 }

@@ -254,7 +254,7 @@ func TestStopAllWitnesses(t *testing.T) {
 		c.awaitPeers(java, 3)
 		c.startNactor(second)
 		c.awaitPeers(java, 1)
-		for _, name := range []string{"conf/application-default.properties", "data/protocol/raft/naming_persistent_service"} {
+		for _, name := range []string{"conf/application.yaml", "data/protocol/raft/naming_persistent_service"} {
 			if _, err := os.Stat(filepath.Join(second.home, name)); err == nil {
 				c.t.Errorf("%s is left", name)
 			}

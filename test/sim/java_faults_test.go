@@ -5,6 +5,8 @@ package sim
 import (
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -136,19 +138,21 @@ func TestReturnResumes(t *testing.T) {
 // of the other nodes, because those would push their lists.
 func TestReturnKeepsOfflineInstances(t *testing.T) {
 	tier.CI(t)
-	for name, tc := range map[string]struct{ suspended, killed, rebooted, profile bool }{
-		"no fault":            {},
-		"suspended":           {suspended: true},
-		"killed":              {killed: true},
-		"reboot":              {killed: true, rebooted: true},
-		"reboot with profile": {killed: true, rebooted: true, profile: true},
+	for name, tc := range map[string]struct{ suspended, killed, rebooted, noGate bool }{
+		"no fault":                {},
+		"suspended":               {suspended: true},
+		"killed":                  {killed: true},
+		"reboot":                  {killed: true, rebooted: true},
+		"reboot without the gate": {killed: true, rebooted: true, noGate: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			amongJava(t, *firstSeed, threeNodes, func(c *javaCluster) {
 				const services = 6 // one for each pair of owners
 				last, peers := c.machines[0], c.machines[1:]
-				if tc.profile {
-					last.configure("spring.profiles.active=production")
+				if tc.noGate {
+					if err := os.Symlink("managed.yaml", filepath.Join(last.home, "conf/application.yaml")); err != nil { // return leaves a link alone
+						c.t.Fatal(err)
+					}
 				}
 				last.must(byReplace)
 				for i := range services {
@@ -189,8 +193,8 @@ func TestReturnKeepsOfflineInstances(t *testing.T) {
 				}
 				live(commandLimit, func() bool { return !cmd.Alive() })
 				live(20*time.Second, never)
-				if err := cmd.wait(); err != nil || leased != tc.profile {
-					c.t.Errorf("leased: %t, want %t; %v", leased, tc.profile, err)
+				if err := cmd.wait(); err != nil || leased != tc.noGate {
+					c.t.Errorf("leased: %t, want %t; %v", leased, tc.noGate, err)
 				}
 				for _, m := range c.machines {
 					lists := m.simulated().Datums()
@@ -249,6 +253,42 @@ func TestReturnKeepsJavaForTheQuorum(t *testing.T) {
 			c.t.Error("the node was killed while its peer had no quorum")
 		}
 	})
+}
+
+// Both machines of a cluster restart in a rollback. The peer serves only once it has this node's vote, and with warm-up its data.
+func TestReturnAfterBothNodesRestart(t *testing.T) {
+	tier.CI(t)
+	for _, step := range []int{3, 5} { // before and after it has first listened
+		for _, boots := range []bool{true, false} {
+			t.Run(fmt.Sprintf("step %d/starts at boot %t", step, boots), func(t *testing.T) {
+				amongJava(t, *firstSeed, threeNodes[:2], func(c *javaCluster) {
+					m, peer := c.machines[0], c.machines[1]
+					const service = "serviceName=DEFAULT_GROUP@@db"
+					c.mustSend(peer, "POST instance?ephemeral=false&ip=127.0.0.1&port=7&"+service)
+					peer.configure(distro.WarmUpKey + "=true")
+					m.must(byReplace)
+					cmd := m.launch(byReturn)
+					cmd.awaitOutput(fmt.Sprintf("[%d/%d]", step, returnSteps))
+					c.eventually("Java runs", m.runsJava)
+					cmd.kill()
+					m.stop()
+					peer.stop()
+					peer.startJava()
+					if boots {
+						m.startJava()
+					}
+					time.Sleep(time.Minute)
+					m.must(byReturn)
+					for _, node := range c.machines {
+						c.mustSend(node, "POST instance?ip=127.0.0.1&port=1&serviceName="+node.name)
+						if !c.shows(node, "instance/list?"+service, `"port":7`) {
+							c.t.Errorf("%s has lost a persistent instance", node.name)
+						}
+					}
+				})
+			})
+		}
+	}
 }
 
 // TestReturnFaults injects each fault in each step of the rollback of the first, second and last node.

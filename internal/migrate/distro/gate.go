@@ -16,7 +16,7 @@ import (
 // that has closed it, and a reboot.
 const (
 	gateBeanFile = "conf/nactor-gate.xml"
-	GateFile     = "data/java-gate" // exists while the gate is closed
+	gateFile     = "data/java-gate" // exists while the gate is closed
 	gateSettings = beanSetting + gateBeanFile + "\n"
 )
 
@@ -36,26 +36,26 @@ func InstallGate(home string) error {
 	return nil
 }
 
-// LoadsGate reports whether a Java node loads the gate, given the lookup of its settings. A Spring
-// profile hides the file that names it.
+// LoadsGate reports whether a Java node loads the gate, given the lookup of its settings. Another
+// spring.config.name or spring.config.location can hide the file that names it.
 func LoadsGate(setting func(key string) string) bool {
 	return strings.Contains(setting("spring.main.sources"), gateBeanFile)
 }
 
 // CloseGate makes a starting Java node start its raft groups, and then wait for [OpenGate] before it listens.
 func CloseGate(home string) error {
-	if err := files.WriteAtomic(filepath.Join(home, GateFile), nil, 0o644); err != nil {
+	if err := files.WriteAtomic(filepath.Join(home, gateFile), nil, 0o644); err != nil {
 		return fmt.Errorf("keep Java from listening: %w", err)
 	}
 	return nil
 }
 
 // GateClosed reports whether [CloseGate] is in effect.
-func GateClosed(home string) bool { return exists(home, GateFile) }
+func GateClosed(home string) bool { return exists(home, gateFile) }
 
 // OpenGate lets the Java node of a home listen. It is idempotent.
 func OpenGate(home string) error {
-	if err := os.Remove(filepath.Join(home, GateFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(filepath.Join(home, gateFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("let Java listen: %w", err)
 	}
 	return nil

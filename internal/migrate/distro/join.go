@@ -12,12 +12,10 @@ import (
 	"nactor/internal/sys/files"
 )
 
-const mainSettingsFile = "conf/application.properties"
-
 // These files survive when a Nacos release is unpacked over the home.
 const (
-	// joinSettingsFile is read by Spring in addition to application.properties.
-	joinSettingsFile = "conf/application-default.properties"
+	// joinSettingsFile is read by Spring in addition to application.properties, under every profile.
+	joinSettingsFile = "conf/application.yaml"
 	joinBeanFile     = "conf/nactor-join.xml"
 	accountsBeanFile = "conf/nactor-accounts.xml"
 )
@@ -35,25 +33,36 @@ var joinBean []byte
 //go:embed nactor-accounts.xml
 var accountsBean []byte
 
+// Each of these is a YAML document, which can follow those of the operator.
 const (
-	beanSetting = `# Written by Nactor for a downgrade. It can be deleted once this node has started, and needs the file that it names.
-spring.main.sources[0]=file:${nacos.home:${user.home}/nacos}/`
-	joinSettings     = beanSetting + joinBeanFile + "\n"
+	documentStart = "\n---\n"
+	beanSetting   = documentStart + `# Written by Nactor for a downgrade. It can be deleted once this node has started, and needs the file that it names.
+spring.main.sources[0]: file:${nacos.home:${user.home}/nacos}/`
 	accountsSettings = beanSetting + accountsBeanFile + "\n"
+	joinSettings     = beanSetting + joinBeanFile + "\n" + WarmUpKey + ": true\n" + loadRetryKey + ": " + loadRetryMillis + "\n"
 )
 
-// raftFirstSettings are the joinSettings of Nactor 0.7.0. Nacos does not wait for the leader with them,
-// and never serves if its first read precedes the leader's heartbeat.
-const raftFirstSettings = `# Written by Nactor for a downgrade. It can be deleted once this node has started.
-nacos.naming.use-new-raft.first=true
-`
-
-// warmUpSettings make a node reject clients until it has loaded the ephemeral instances. Nactor 0.3.0 did not write them.
-const warmUpSettings = "# Likewise.\nnacos.naming.data.warmup=true\n" + LoadRetrySetting + "\n"
+// WarmUpKey makes a node reject clients until it has loaded the ephemeral instances from another.
+const WarmUpKey = "nacos.naming.data.warmup"
 
 // LoadRetrySetting shortens the delay before a node tries again to load the ephemeral instances. The first
 // attempt can fail by a race at startup. After the default of 30 s, the load overwrites newer writes.
-const LoadRetrySetting = "nacos.naming.distro.loadDataRetryDelayMillis=500"
+const LoadRetrySetting = loadRetryKey + "=" + loadRetryMillis
+
+const loadRetryKey, loadRetryMillis = "nacos.naming.distro.loadDataRetryDelayMillis", "500"
+
+// What Nactor wrote until 0.7.0. With raftFirstSettings, Nacos does not wait for the leader, and never
+// serves if its first read precedes the leader's heartbeat. Nactor 0.3.0 wrote no warmUpSettings.
+const (
+	oldSettingsFile   = "conf/application-default.properties"
+	raftFirstSettings = `# Written by Nactor for a downgrade. It can be deleted once this node has started.
+nacos.naming.use-new-raft.first=true
+`
+	warmUpSettings = `# Likewise.
+nacos.naming.data.warmup=true
+nacos.naming.distro.loadDataRetryDelayMillis=500
+`
+)
 
 // PrepareJoin makes the Java node of a home take its persistent services from its raft group, in
 // which it must have a seat ([Witness.Leave]). It lasts until the next [PrepareHome] or [CancelJoin].
@@ -61,7 +70,7 @@ func PrepareJoin(home string) error {
 	if err := errors.Join(writeBean(home, accountsBeanFile, accountsBean), writeBean(home, joinBeanFile, joinBean)); err != nil {
 		return err
 	}
-	return setJoinSettings(home, joinSettings+warmUpSettings)
+	return setJoinSettings(home, joinSettings)
 }
 
 // PreloadAccounts is the part of [PrepareJoin] that makes Java accept its users as soon as it listens.
@@ -97,15 +106,17 @@ func removeJoinSettings(home string) error {
 	if GateClosed(home) { // it must hold while a rollback prepares the home again
 		return nil
 	}
+	if err := editSettings(filepath.Join(home, oldSettingsFile), strings.NewReplacer(raftFirstSettings, "", warmUpSettings, "").Replace); err != nil {
+		return err
+	}
 	err := setJoinSettings(home, "")
-	text, _ := os.ReadFile(filepath.Join(home, joinSettingsFile))
-	harmless := strings.HasPrefix(string(text), accountsSettings) || strings.HasPrefix(string(text), gateSettings)
+	text := springFiles(home)
+	harmless := strings.Contains(text, accountsSettings) || strings.Contains(text, gateSettings)
 	if err != nil && !harmless { // those may stay in a read-only conf
 		return err
 	}
-	moved, _ := os.ReadFile(filepath.Join(home, mainSettingsFile))
 	for _, name := range []string{joinBeanFile, gateBeanFile, accountsBeanFile} { // the others import the last
-		if strings.Contains(string(text)+string(moved), name) {
+		if strings.Contains(text, name) {
 			return nil
 		}
 		if exists(home, name) {
@@ -117,21 +128,47 @@ func removeJoinSettings(home string) error {
 	return nil
 }
 
+// springFiles returns the text of the files that may name a bean.
+func springFiles(home string) string {
+	var all []byte
+	for _, name := range []string{joinSettingsFile, oldSettingsFile, "conf/application.properties"} {
+		text, _ := os.ReadFile(filepath.Join(home, name))
+		all = append(all, text...)
+	}
+	return string(all)
+}
+
 // setJoinSettings replaces Nactor's part of the file, and keeps what the operator has put there.
 func setJoinSettings(home, settings string) error {
-	name, mode := filepath.Join(home, joinSettingsFile), fs.FileMode(0o644)
+	return editSettings(filepath.Join(home, joinSettingsFile), func(text string) string {
+		for _, part := range []string{joinSettings, accountsSettings, gateSettings} {
+			before, after, _ := strings.Cut(text, part)
+			if before != "" && after != "" { // in one document, their keys could conflict
+				before += documentStart
+			}
+			text = before + after
+		}
+		return text + settings
+	})
+}
+
+// editSettings rewrites a file, and deletes it if nothing remains.
+func editSettings(name string, edit func(text string) string) error {
 	old, err := os.ReadFile(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	info, statErr := os.Stat(name)
+	mode := fs.FileMode(0o644)
+	info, statErr := os.Lstat(name)
 	if statErr == nil {
 		mode = info.Mode().Perm()
 	}
-	switch text := settings + strings.NewReplacer(joinSettings, "", accountsSettings, "", gateSettings, "", raftFirstSettings, "", warmUpSettings, "").Replace(string(old)); text {
-	case string(old):
+	switch text := edit(string(old)); {
+	case text == string(old):
 		return nil
-	case "":
+	case statErr == nil && !info.Mode().IsRegular(): // a copy would miss later changes, and the target may be shared
+		return fmt.Errorf("edit %s: it is a link; replace it with a file", name)
+	case text == "":
 		return os.Remove(name)
 	default:
 		if err := files.WriteAtomic(name, []byte(text), mode); err != nil || statErr != nil {

@@ -31,3 +31,18 @@ func TestSettingsThatCannotBeRemoved(t *testing.T) {
 		}
 	}
 }
+
+func TestLinkedSettingsStayLinked(t *testing.T) {
+	home := javaHome(t)
+	name := filepath.Join(home, joinSettingsFile)
+	if err := os.Symlink("cluster.conf", name); err != nil {
+		t.Fatal(err)
+	}
+	if err := InstallGate(home); err == nil {
+		t.Error("the gate counts as installed")
+	}
+	_, err := os.Readlink(name)
+	if err := errors.Join(err, CancelJoin(home)); err != nil {
+		t.Error(err)
+	}
+}

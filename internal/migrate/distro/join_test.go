@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"nactor/internal/settings"
 )
 
 const beanFiles = "conf/nactor-*.xml"
@@ -23,7 +25,7 @@ func TestCancelJoin(t *testing.T) {
 
 // The settings for a join last until the home is prepared again, and keep those of the operator.
 func TestPrepareJoin(t *testing.T) {
-	for _, own := range []string{"", "own=1"} {
+	for _, own := range []string{"", "own: 1"} {
 		home := javaHome(t)
 		name := filepath.Join(home, joinSettingsFile)
 		if own != "" {
@@ -32,7 +34,7 @@ func TestPrepareJoin(t *testing.T) {
 			}
 		}
 		err := PrepareJoin(home)
-		if text, _ := os.ReadFile(name); err != nil || string(text) != joinSettings+warmUpSettings+own {
+		if text, _ := os.ReadFile(name); err != nil || string(text) != own+joinSettings {
 			t.Errorf("prepared: %q, %v", text, err)
 		}
 		err = PrepareHome(t.Context(), home, nil, nil)
@@ -42,38 +44,66 @@ func TestPrepareJoin(t *testing.T) {
 	}
 }
 
+func TestSettingsAddedBelowNactors(t *testing.T) {
+	home := javaHome(t)
+	name := filepath.Join(home, joinSettingsFile)
+	err := errors.Join(os.WriteFile(name, []byte("own: 1"+gateSettings+"own: 2"), 0o644), CancelJoin(home))
+	if text, _ := os.ReadFile(name); err != nil || string(text) != "own: 1\n---\nown: 2" {
+		t.Errorf("%q, %v", text, err)
+	}
+}
+
 // A closed gate outlasts the next attempt of a rollback, but not a start of Nactor.
 func TestGateLifetime(t *testing.T) {
 	home := javaHome(t)
 	if err := errors.Join(InstallGate(home), CloseGate(home), PrepareHome(t.Context(), home, nil, nil)); err != nil {
 		t.Fatal(err)
 	}
-	checkFiles(t, home, map[string]int{joinSettingsFile: 1, beanFiles: 2, GateFile: 1})
+	checkFiles(t, home, map[string]int{joinSettingsFile: 1, beanFiles: 2, gateFile: 1})
 	if err := CancelJoin(home); err != nil {
 		t.Fatal(err)
 	}
-	checkFiles(t, home, map[string]int{joinSettingsFile: 0, beanFiles: 0, GateFile: 0})
+	checkFiles(t, home, map[string]int{joinSettingsFile: 0, beanFiles: 0, gateFile: 0})
 }
 
 func TestBeansStayIfTheirSettingWasMoved(t *testing.T) {
 	home := javaHome(t)
-	if err := errors.Join(PrepareJoin(home), os.WriteFile(filepath.Join(home, mainSettingsFile), []byte(accountsSettings), 0o644), CancelJoin(home)); err != nil {
+	if err := errors.Join(PrepareJoin(home), os.WriteFile(filepath.Join(home, "conf/application.properties"), []byte("spring.main.sources=file:/opt/nacos/"+accountsBeanFile), 0o644), CancelJoin(home)); err != nil {
 		t.Fatal(err)
 	}
 	checkFiles(t, home, map[string]int{joinSettingsFile: 0, accountsBeanFile: 1, joinBeanFile: 0})
 }
 
 func TestJoinSettingsOfOthers(t *testing.T) {
-	edited := "spring.main.sources=file:/opt/nacos/" + joinBeanFile
-	for before, want := range map[string]map[string]int{
-		raftFirstSettings + warmUpSettings: {joinSettingsFile: 0, beanFiles: 0},
-		accountsSettings:                   {joinSettingsFile: 0, beanFiles: 0},
-		edited:                             {joinSettingsFile: 1, beanFiles: 2},
+	for _, c := range []struct {
+		file, text   string
+		files, beans int
+	}{
+		{oldSettingsFile, raftFirstSettings + warmUpSettings, 0, 0},
+		{joinSettingsFile, accountsSettings, 0, 0},
+		{joinSettingsFile, "spring.main.sources: file:/opt/nacos/" + joinBeanFile, 1, 2},
 	} {
 		home := javaHome(t)
-		if err := errors.Join(PrepareJoin(home), os.WriteFile(filepath.Join(home, joinSettingsFile), []byte(before), 0o644), CancelJoin(home)); err != nil {
+		if err := errors.Join(PrepareJoin(home), os.WriteFile(filepath.Join(home, c.file), []byte(c.text), 0o644), CancelJoin(home)); err != nil {
 			t.Fatal(err)
 		}
-		checkFiles(t, home, want)
+		checkFiles(t, home, map[string]int{c.file: c.files, beanFiles: c.beans})
+	}
+}
+
+// Java loads the gate under any profile, and keeps the settings that the operator has in the same file.
+func TestLoadsGate(t *testing.T) {
+	for _, own := range []string{"own: 1", "\ufeffown: 1\r\n", "---\nown: 1\n...\n", "own: 1\n---\nspring.profiles: other\nown: 2\n"} {
+		for option, want := range map[string]bool{"": true, "--spring.profiles.active=prod": true, "--spring.config.name=nacos": false} {
+			home := javaHome(t)
+			if err := errors.Join(os.WriteFile(filepath.Join(home, joinSettingsFile), []byte(own), 0o644), InstallGate(home)); err != nil {
+				t.Fatal(err)
+			}
+			java := settings.JavaCommand{Args: []string{"java", "-Dnacos.home=" + home, "-jar", "nacos-server.jar", option}}
+			setting := func(key string) string { return java.Setting(home, key) }
+			if loads, kept := LoadsGate(setting), setting("own") == "1"; loads != want || kept != want {
+				t.Errorf("%q, %q: loads the gate: %t, and the operator's setting: %t; want %t", own, option, loads, kept, want)
+			}
+		}
 	}
 }

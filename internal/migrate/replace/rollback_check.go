@@ -88,8 +88,12 @@ func (r *rollback) awaitMembers(ctx context.Context) error {
 // this one.
 func (r *rollback) checkMembers(ctx context.Context) error {
 	if err := r.survey(ctx); err != nil {
+		if r.JavaProc == nil && distro.GateClosed(r.Home) { // with embedded storage, they listen only with a quorum
+			return fmt.Errorf("%w\nStart the other nodes. If they wait for this one's vote, start Java here with bin/startup.sh too. Then run this again", err)
+		}
 		return err
 	}
+	r.awaited = r.isAwaited(ctx)
 	r.members = slices.DeleteFunc(r.members, func(m handover.Member) bool { return m.Address == r.Self })
 	r.others, r.nactor, r.unreachable = nil, nil, nil
 	java := &handover.Cluster{Client: r.Client, Nodes: append(handover.JavaNodes(r.members), r.Self)}
@@ -106,7 +110,7 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 			if errors.Is(err, handover.ErrNoLeader) {
 				hasLeader = false
 			}
-			if err == nil || !hasLeader && r.inProgress { // the quorum may be waiting for this node
+			if err == nil || !hasLeader && r.inProgress || r.awaited { // it may be waiting for this node
 				r.others = append(r.others, m.Address)
 			} else {
 				incomplete = fmt.Sprintf("the Java node %s has not fully joined (%v): "+
@@ -119,9 +123,6 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 	quorumMayBeLost := !hasLeader && len(r.unreachable) > 0
 	switch {
 	case incomplete != "" && !resuming && !quorumMayBeLost:
-		if distro.GateClosed(r.Home) { // with nacos.naming.data.warmup, a restarted node needs a peer
-			incomplete += fmt.Sprintf(". If it has restarted and waits for this node, delete %s/%s", r.Home, distro.GateFile)
-		}
 		return errors.New(incomplete)
 	case len(r.unreachable) > 0 && !r.inProgress:
 		return fmt.Errorf("%s does not respond or is not ready: "+
@@ -161,7 +162,7 @@ func (r *rollback) prepareJoin(ctx context.Context) error {
 	if err := r.checkAuth(ctx, r.others[0]); err != nil || r.JavaProc != nil {
 		return err
 	}
-	if r.inProgress && handover.CheckLeader(ctx, r.others[0]) != nil { // their quorum is waiting for this node
+	if r.inProgress && handover.CheckLeader(ctx, r.others[0]) != nil || r.awaited { // they wait for this node
 		return nil
 	}
 	wait, cancel := progress.WithTimeout(ctx, stallTimeout)

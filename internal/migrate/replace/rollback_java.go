@@ -88,7 +88,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		}
 		// Without file.encoding, Java would decode the restored user names with the system's
 		// charset.
-		if pid, err = r.StartJavaWith(c, "-Dnacos.naming.data.warmup=true", "-D"+distro.LoadRetrySetting,
+		if pid, err = r.StartJavaWith(c, "-D"+distro.WarmUpKey+"=true", "-D"+distro.LoadRetrySetting,
 			"-Dfile.encoding=UTF-8", delayCleaning, swallowPushes); err != nil {
 			r.KeepJavaStopped()
 			return "", errors.Join(err, javahome.RemoveSwitches(r.Home, r.Client.PausedSwitches()))

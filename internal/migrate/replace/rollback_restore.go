@@ -224,6 +224,11 @@ func (r *rollback) enterRing(ctx context.Context) (string, error) {
 	if err := all.JoinRaft(ctx, r.Self); err != nil {
 		return "", err
 	}
+	if r.awaited { // the peer retries its warm-up every 30 s, which would overwrite newer writes
+		if err := wake.Retry(ctx, 200*time.Millisecond, func() error { return r.Client.Node(r.others[0]).CheckUp(ctx) }); err != nil {
+			return "", err
+		}
+	}
 	var accepting, storing time.Time
 	group, ctx := errgroup.WithContext(ctx)
 	group.Go(func() (err error) {

@@ -89,10 +89,7 @@ func (s *Processes) Run(args []string, on network.Network, ended <-chan struct{}
 		s.t.Error(err)
 		return
 	}
-	extra, _ := os.ReadFile(filepath.Join(home, "conf/application-default.properties"))
-	if settings.GetString("spring.profiles.active", "") != "" {
-		extra = nil
-	}
+	extra, _ := os.ReadFile(filepath.Join(home, "conf/application.yaml"))
 	modTime := membersModTime(home) // before reading the file, so that no change is missed
 	list := readMembers(home)
 	raft := s.join(empty, list)
@@ -112,7 +109,7 @@ func (s *Processes) Run(args []string, on network.Network, ended <-chan struct{}
 	node := Start(s.t, address, list, Options{
 		Raft: raft, Timing: timing, Empty: empty, Abort: ended, LocalSwitches: saved.Value, Files: files, Witnesses: true,
 		Home: home, Quirks: quirks, Network: on,
-		WarmUp:    warmUp || strings.Contains(string(extra), "nacos.naming.data.warmup=true"),
+		WarmUp:    warmUp || settings.GetBool(distro.WarmUpKey, false) || strings.Contains(string(extra), distro.WarmUpKey+": true"),
 		SelfJoin:  !warmUp, // nactor upgrade return must also cope with a release that does not
 		RaftFirst: strings.Contains(string(extra), "conf/nactor-join.xml"),
 		Gated:     func() bool { return strings.Contains(string(extra), "conf/nactor-gate.xml") && distro.GateClosed(home) },
