@@ -274,6 +274,10 @@ func TestReturnAfterBothNodesRestart(t *testing.T) {
 					m.stop()
 					peer.stop()
 					peer.startJava()
+					c.eventually("the peer listens", func() bool { // the simulator starts a new raft log if an empty node comes first
+						_, err := c.javaClient(peer).Nodes(c.t.Context())
+						return err == nil
+					})
 					if boots {
 						m.startJava()
 					}
