@@ -4,11 +4,13 @@ package replace
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -180,7 +182,7 @@ func TestRollbackFaultsWithJava(t *testing.T) {
 func TestRebootInRollbackWithJava(t *testing.T) {
 	tier.Full(t)
 	proctest.Binary(t)
-	withEachStorage(t, 3, "spring.profiles.active=production", rebootInRollback) // a profile must not hide the gate
+	withEachStorage(t, 3, "", rebootInRollback)
 }
 
 func withEachStorage(t *testing.T, size int, settings string, test func(*testing.T, []*javatest.Node)) {
@@ -191,6 +193,7 @@ func withEachStorage(t *testing.T, size int, settings string, test func(*testing
 				javatest.UseDatabase(t, nodes)
 			}
 			for _, n := range nodes {
+				n.Configure("spring.profiles.active=production") // it must not hide the gate
 				n.Configure(settings)
 			}
 			test(t, javatest.StartNodes(t, nodes))
@@ -201,6 +204,10 @@ func withEachStorage(t *testing.T, size int, settings string, test func(*testing
 func rebootInRollback(t *testing.T, nodes []*javatest.Node) {
 	const services, beatInterval = 24, 11 * time.Second // rare heartbeats leave time for an expiry
 	last, peers := nodes[0], nodes[1:]
+	managed := filepath.Join(t.TempDir(), "managed.yaml") // the gate must also work beside a linked file
+	if err := errors.Join(os.WriteFile(managed, []byte("own: 1\n"), 0o644), os.Symlink(managed, filepath.Join(last.Home, "conf/application.yaml"))); err != nil {
+		t.Fatal(err)
+	}
 	if err := upgrade(t, last, "replace"); err != nil {
 		t.Fatal(err)
 	}

@@ -150,8 +150,10 @@ func TestReturnKeepsOfflineInstances(t *testing.T) {
 				const services = 6 // one for each pair of owners
 				last, peers := c.machines[0], c.machines[1:]
 				if tc.noGate {
-					if err := os.Symlink("managed.yaml", filepath.Join(last.home, "conf/application.yaml")); err != nil { // return leaves a link alone
-						c.t.Fatal(err)
+					for _, name := range []string{"conf/application.yaml", "conf/application.yml"} {
+						if err := os.Symlink("managed.yaml", filepath.Join(last.home, name)); err != nil { // return leaves a link alone
+							c.t.Fatal(err)
+						}
 					}
 				}
 				last.must(byReplace)

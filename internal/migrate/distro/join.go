@@ -14,11 +14,12 @@ import (
 
 // These files survive when a Nacos release is unpacked over the home.
 const (
-	// joinSettingsFile is read by Spring in addition to application.properties, under every profile.
-	joinSettingsFile = "conf/application.yaml"
 	joinBeanFile     = "conf/nactor-join.xml"
 	accountsBeanFile = "conf/nactor-accounts.xml"
 )
+
+// joinSettingsFiles are read by Spring in addition to application.properties, under every profile.
+var joinSettingsFiles = []string{"conf/application.yaml", "conf/application.yml"}
 
 // joinBean makes a node load the persistent services from its raft group. Otherwise it serves
 // those in its files, and misses every change between Nactor's stop and its own start. It also restores
@@ -131,26 +132,45 @@ func removeJoinSettings(home string) error {
 // springFiles returns the text of the files that may name a bean.
 func springFiles(home string) string {
 	var all []byte
-	for _, name := range []string{joinSettingsFile, oldSettingsFile, "conf/application.properties"} {
+	for _, name := range append([]string{oldSettingsFile, "conf/application.properties"}, joinSettingsFiles...) {
 		text, _ := os.ReadFile(filepath.Join(home, name))
 		all = append(all, text...)
 	}
 	return string(all)
 }
 
-// setJoinSettings replaces Nactor's part of the file, and keeps what the operator has put there.
+// setJoinSettings puts settings into the first of the files that can be edited, and removes earlier ones from all.
 func setJoinSettings(home, settings string) error {
-	return editSettings(filepath.Join(home, joinSettingsFile), func(text string) string {
-		for _, part := range []string{joinSettings, accountsSettings, gateSettings} {
-			before, after, _ := strings.Cut(text, part)
-			if before != "" && after != "" { // in one document, their keys could conflict
-				before += documentStart
-			}
-			text = before + after
+	var writeErr, removeErr error
+	for _, name := range joinSettingsFiles {
+		path := filepath.Join(home, name)
+		err := editSettings(path, func(text string) string { return withoutJoinSettings(text) + settings })
+		if err == nil {
+			settings = ""
+		} else if !errors.Is(err, errLink) { // its target is the operator's, or the other file
+			removeErr = errors.Join(removeErr, editSettings(path, withoutJoinSettings))
 		}
-		return text + settings
-	})
+		writeErr = errors.Join(writeErr, err)
+	}
+	if settings != "" {
+		return writeErr
+	}
+	return removeErr
 }
+
+// withoutJoinSettings returns what the operator has put into a file.
+func withoutJoinSettings(text string) string {
+	for _, part := range []string{joinSettings, accountsSettings, gateSettings} {
+		before, after, _ := strings.Cut(text, part)
+		if before != "" && after != "" { // in one document, their keys could conflict
+			before += documentStart
+		}
+		text = before + after
+	}
+	return text
+}
+
+var errLink = errors.New("it is a link; replace it with a file")
 
 // editSettings rewrites a file, and deletes it if nothing remains.
 func editSettings(name string, edit func(text string) string) error {
@@ -167,7 +187,7 @@ func editSettings(name string, edit func(text string) string) error {
 	case text == string(old):
 		return nil
 	case statErr == nil && !info.Mode().IsRegular(): // a copy would miss later changes, and the target may be shared
-		return fmt.Errorf("edit %s: it is a link; replace it with a file", name)
+		return fmt.Errorf("edit %s: %w", name, errLink)
 	case text == "":
 		return os.Remove(name)
 	default:

@@ -9,7 +9,7 @@ import (
 	"nactor/internal/settings"
 )
 
-const beanFiles = "conf/nactor-*.xml"
+const joinSettingsFile, beanFiles = "conf/application.yaml", "conf/nactor-*.xml"
 
 // A start of Nactor deletes what its stop has prepared for a join, but no data that Java has used.
 func TestCancelJoin(t *testing.T) {

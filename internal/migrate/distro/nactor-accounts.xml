@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  Written by Nactor for a downgrade. To delete it, first remove spring.main.sources from application.yaml.
+  Written by Nactor for a downgrade. To delete it, first remove spring.main.sources from application.yaml or .yml.
 
   Nacos 1.4 loads its users and roles some seconds after it has begun to serve, and responds with 403 until then.
   This loads them before. Spring creates the lifecycleProcessor after all other beans, and before it starts the web server.

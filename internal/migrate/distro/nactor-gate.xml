@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  Written by Nactor for a rollback. To delete it, first remove spring.main.sources from application.yaml.
+  Written by Nactor for a rollback. To delete it, first remove spring.main.sources from application.yaml or .yml.
 
   While data/java-gate exists, this keeps Nacos from listening, and so from joining nodes that are not prepared for it.
   Its raft groups run meanwhile, because nactorAccounts requests this bean after all others have been created.

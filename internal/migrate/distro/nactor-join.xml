@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  Written by Nactor for a downgrade. To delete it, first remove spring.main.sources from application.yaml.
+  Written by Nactor for a downgrade. To delete it, first remove spring.main.sources from application.yaml or .yml.
 
   Nacos 1.4 uses its raft group only some seconds after it has begun to serve. It misses the changes until then,
   and keeps the services that it creates to itself. This bean makes it use the group before it loads any service.

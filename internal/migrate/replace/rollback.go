@@ -31,7 +31,7 @@ type rollback struct {
 	nactor          []string // other Nactor nodes
 	unreachable     []string // members that do not respond
 	inProgress      bool     // the local Nactor node is being or has been decommissioned
-	awaited         bool     // the only other member cannot serve until the local Java node does
+	peerWaits       bool     // the only other member cannot serve until the local Java node does
 	defaultPassword bool     // the Java node may accept logins with the default password
 	javaLeads       bool     // an earlier run made it lead, so its data is newer than Nactor's
 	javaServes      bool     // the Java node serves clients

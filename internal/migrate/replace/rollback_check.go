@@ -93,7 +93,7 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 		}
 		return err
 	}
-	r.awaited = r.isAwaited(ctx)
+	r.peerWaits = r.isPeerWaiting(ctx)
 	r.members = slices.DeleteFunc(r.members, func(m handover.Member) bool { return m.Address == r.Self })
 	r.others, r.nactor, r.unreachable = nil, nil, nil
 	java := &handover.Cluster{Client: r.Client, Nodes: append(handover.JavaNodes(r.members), r.Self)}
@@ -110,7 +110,8 @@ func (r *rollback) checkMembers(ctx context.Context) error {
 			if errors.Is(err, handover.ErrNoLeader) {
 				hasLeader = false
 			}
-			if err == nil || !hasLeader && r.inProgress || r.awaited { // it may be waiting for this node
+			needsOurVote := r.inProgress && !hasLeader
+			if err == nil || needsOurVote || r.peerWaits {
 				r.others = append(r.others, m.Address)
 			} else {
 				incomplete = fmt.Sprintf("the Java node %s has not fully joined (%v): "+
@@ -162,7 +163,8 @@ func (r *rollback) prepareJoin(ctx context.Context) error {
 	if err := r.checkAuth(ctx, r.others[0]); err != nil || r.JavaProc != nil {
 		return err
 	}
-	if r.inProgress && handover.CheckLeader(ctx, r.others[0]) != nil || r.awaited { // they wait for this node
+	needOurVote := r.inProgress && handover.CheckLeader(ctx, r.others[0]) != nil
+	if needOurVote || r.peerWaits {
 		return nil
 	}
 	wait, cancel := progress.WithTimeout(ctx, stallTimeout)

@@ -50,9 +50,9 @@ func (r *rollback) openGate(ctx context.Context) error {
 	return distro.OpenGate(r.Home)
 }
 
-// isAwaited reports whether the surveyed cluster has two members, and the other is not up although an earlier run
+// isPeerWaiting reports whether the surveyed cluster has two members, and the other is not up although an earlier run
 // has closed the gate. After a restart, it needs this node's vote, and with [distro.WarmUpKey] its instances.
-func (r *rollback) isAwaited(ctx context.Context) bool {
+func (r *rollback) isPeerWaiting(ctx context.Context) bool {
 	self := slices.IndexFunc(r.members, func(m handover.Member) bool { return m.Address == r.Self })
 	return len(r.members) == 2 && self >= 0 && distro.GateClosed(r.Home) && r.Client.Node(r.members[1-self].Address).CheckUp(ctx) != nil
 }

@@ -224,7 +224,7 @@ func (r *rollback) enterRing(ctx context.Context) (string, error) {
 	if err := all.JoinRaft(ctx, r.Self); err != nil {
 		return "", err
 	}
-	if r.awaited { // the peer retries its warm-up every 30 s, which would overwrite newer writes
+	if r.peerWaits { // the peer retries its warm-up every 30 s, which would overwrite newer writes
 		if err := wake.Retry(ctx, 200*time.Millisecond, func() error { return r.Client.Node(r.others[0]).CheckUp(ctx) }); err != nil {
 			return "", err
 		}

@@ -89,7 +89,11 @@ func (s *Processes) Run(args []string, on network.Network, ended <-chan struct{}
 		s.t.Error(err)
 		return
 	}
-	extra, _ := os.ReadFile(filepath.Join(home, "conf/application.yaml"))
+	var extra []byte
+	for _, name := range []string{"conf/application.yaml", "conf/application.yml"} {
+		text, _ := os.ReadFile(filepath.Join(home, name))
+		extra = append(extra, text...)
+	}
 	modTime := membersModTime(home) // before reading the file, so that no change is missed
 	list := readMembers(home)
 	raft := s.join(empty, list)
