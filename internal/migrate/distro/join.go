@@ -107,10 +107,11 @@ func removeJoinSettings(home string) error {
 	if GateClosed(home) { // it must hold while a rollback prepares the home again
 		return nil
 	}
-	if err := editSettings(filepath.Join(home, oldSettingsFile), strings.NewReplacer(raftFirstSettings, "", warmUpSettings, "").Replace); err != nil {
+	err := editSettings(filepath.Join(home, oldSettingsFile), strings.NewReplacer(raftFirstSettings, "", warmUpSettings, "").Replace)
+	if err != nil && !errors.Is(err, errLink) {
 		return err
 	}
-	err := setJoinSettings(home, "")
+	err = setJoinSettings(home, "")
 	text := springFiles(home)
 	harmless := strings.Contains(text, accountsSettings) || strings.Contains(text, gateSettings)
 	if err != nil && !harmless { // those may stay in a read-only conf
@@ -184,10 +185,10 @@ func editSettings(name string, edit func(text string) string) error {
 		mode = info.Mode().Perm()
 	}
 	switch text := edit(string(old)); {
-	case text == string(old):
-		return nil
 	case statErr == nil && !info.Mode().IsRegular(): // a copy would miss later changes, and the target may be shared
 		return fmt.Errorf("edit %s: %w", name, errLink)
+	case text == string(old):
+		return nil
 	case text == "":
 		return os.Remove(name)
 	default:

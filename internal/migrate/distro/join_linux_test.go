@@ -62,7 +62,10 @@ func TestSettingsLinkedToEachOther(t *testing.T) {
 		home := javaHome(t)
 		conf := filepath.Join(home, "conf")
 		if err := errors.Join(os.WriteFile(filepath.Join(conf, target), []byte("own: 1"), 0o644), os.Symlink(target, filepath.Join(conf, link)),
-			PrepareJoin(home), CancelJoin(home)); err != nil {
+			InstallGate(home), InstallGate(home)); err != nil || !strings.Contains(springFiles(home), gateSettings) {
+			t.Errorf("%s is the link: %q, %v", link, springFiles(home), err)
+		}
+		if err := CancelJoin(home); err != nil {
 			t.Errorf("%s is the link: %v", link, err)
 		}
 		checkFiles(t, home, map[string]int{beanFiles: 0})
