@@ -256,6 +256,9 @@ func (p *restorer) service(s *backup.Service) error {
 		return err
 	}
 	v := p.Reader.View(key)
+	if v != nil && v.Meta == nil && len(v.All())+len(v.Overrides) == 0 {
+		v = nil // such a service is not replicated, so its owner may not have it
+	}
 	do := func(outcome backup.Outcome, cmd naming.Command) error {
 		return p.write(outcome, func() error {
 			_, err := p.Registry.Do(p.ctx, key, cmd)
@@ -264,7 +267,7 @@ func (p *restorer) service(s *backup.Service) error {
 	}
 	if s.Configured() || len(s.Instances) == 0 {
 		if v == nil {
-			if err := do(backup.Created, naming.CreateService{Meta: meta}); err != nil {
+			if err := createService(meta, func(cmd naming.Command) error { return do(backup.Created, cmd) }); err != nil {
 				return err
 			}
 		} else if err := p.settings(v, meta, do); err != nil {
@@ -294,6 +297,29 @@ func (p *restorer) service(s *backup.Service) error {
 		}
 	}
 	return p.overrides(v, s.Overrides, outcome, do)
+}
+
+// createService also succeeds if the owner has the service, because it is empty there or a client has just registered.
+func createService(meta naming.ServiceMeta, do func(naming.Command) error) error {
+	createErr := do(naming.CreateService{Meta: meta})
+	if !isRejection(createErr) {
+		return createErr
+	}
+	err := do(naming.UpdateService{Meta: meta})
+	if isRejection(err) { // it does not exist
+		return createErr
+	}
+	for _, c := range meta.Clusters {
+		if err == nil {
+			err = do(naming.UpdateCluster{Cluster: c})
+		}
+	}
+	return err
+}
+
+func isRejection(err error) bool {
+	kind := errdefs.KindOf(err)
+	return kind == errdefs.KindInvalid || kind == errdefs.KindRejected
 }
 
 // register restores a persistent instance with its override, in an order that never lists the
