@@ -58,7 +58,7 @@ class Application:
                 return self.send(next(pool) if pool else http.client.HTTPConnection(self.server, 8848, timeout=10), method, f"/nacos/v1{path}?{query}")
             except OSError as error:
                 if not attempts:
-                    if isinstance(error, socket.gaierror):  # the next heartbeats use the old address, as on an open connection
+                    if isinstance(error, socket.gaierror) and self.address:  # the next heartbeats use it, as on an open connection
                         self.resolved = time.time()
                     raise
 
