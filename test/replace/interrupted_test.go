@@ -265,7 +265,10 @@ func TestPowerCutInRollbackWithJava(t *testing.T) {
 
 func powerCutInRollback(t *testing.T, nodes []*javatest.Node) {
 	last, peer := nodes[0], nodes[1]
-	const services = 8
+	const services, config = 8, "/nacos/v1/cs/configs?group=g&dataId=c"
+	proctest.Eventually(t, proctest.Timeout, "a config is published", func() error {
+		return proctest.OK(proctest.Send(peer.Addr, "", http.MethodPost, config+"&content=kept", ""))
+	})
 	for i := range services {
 		proctest.Eventually(t, proctest.Timeout, "an instance is registered", func() error {
 			return proctest.OK(proctest.Send(peer.Addr, "", http.MethodPost, fmt.Sprint("/nacos/v1/ns/instance?ephemeral=false&ip=127.0.0.1&port=7&serviceName=s", i), ""))
@@ -280,10 +283,18 @@ func powerCutInRollback(t *testing.T, nodes []*javatest.Node) {
 	if javatest.Client().Node(peer.Addr).CheckUp(t.Context()) == nil {
 		t.Fatal("the peer does not need the waiting node")
 	}
-	if err := upgrade(t, last, "return"); err != nil {
+	cmd := launch(t, last, nil, "return")
+	err := cmd.wait()
+	if err == nil && !strings.Contains(cmd.printed(), "Done.") { // it sends the operator to the peer
+		err = upgrade(t, peer, "return")
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range nodes {
+		if a, err := proctest.Send(n.Addr, "", http.MethodGet, config, ""); err != nil || a.Body != "kept" {
+			t.Errorf("%s lacks the config: %v, %v", n.Addr, a, err)
+		}
 		for i := range services {
 			a, err := proctest.Send(n.Addr, "", http.MethodGet, fmt.Sprint("/nacos/v1/ns/instance/list?serviceName=s", i), "")
 			if err != nil || !strings.Contains(a.Body, `"port":7`) {

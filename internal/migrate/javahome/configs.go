@@ -16,7 +16,7 @@ import (
 // that file exists.
 //
 // A node with embedded storage that joins a cluster receives the configs and writes these files. It
-// then deletes all of them and, before Nacos 1.4.8, does not rewrite those whose content it already
+// then deletes all of them and, before Nacos 1.4.4, does not rewrite those whose content it already
 // knows. Clients would get "not found" for these configs.
 func EnsureConfigFile(home string, c *backup.Config) error {
 	root, err := os.OpenRoot(filepath.Join(home, "data"))

@@ -15,6 +15,7 @@ import (
 	"nactor/internal/migrate/machine"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/progress"
+	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
 )
 
@@ -99,6 +100,9 @@ func (r *rollback) run(ctx context.Context) error {
 	case len(r.unreachable) > 0:
 		fmt.Fprintf(r.Out, "\nThis node runs Java. %s did not respond when the command began: restart it, or run this on its machine too.\n",
 			strings.Join(r.unreachable, ", "))
+	case r.peerWaits && r.Config.Storage == settings.Embedded: // see [javahome.EnsureConfigFile]
+		fmt.Fprintf(r.Out, "\nThis node runs Java. %s has restarted too, and before Nacos 1.4.4 may serve no configs: "+
+			"run this on its machine, which repairs that.\n", strings.Join(r.others, ", "))
 	case len(r.nactor) > 0:
 		fmt.Fprintf(r.Out, "\nDone. Remaining Nactor nodes: %s. Run this on their machines too, or upgrade again.\n",
 			strings.Join(r.nactor, ", "))
