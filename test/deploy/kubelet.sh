@@ -133,6 +133,7 @@ install_nacos() {
 }
 start_nacos() {
     install_nacos "$1"
+    eventually ready nacos-cs:8848 # DNS may still have the address of the last scene's Service
     server=nacos-cs
     TOKEN=
     [ "$1" = database= ] || eventually log_in
