@@ -58,3 +58,9 @@ func KindOf(err error) Kind {
 	}
 	return KindInternal
 }
+
+// IsRejection reports whether an operation has certainly not taken effect, and a retry would not help.
+func IsRejection(err error) bool {
+	kind := KindOf(err)
+	return kind == KindInvalid || kind == KindRejected
+}

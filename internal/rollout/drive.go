@@ -105,18 +105,12 @@ func (s *Service) execute(ctx context.Context, r Record, effect Effect) error {
 	err = s.cfg.Configs.PublishWhile(ctx, p, configs.Beta, func(main, beta *configs.Summary) bool {
 		return r.owns(beta) && (effect == Grow || r.replaces(main))
 	})
-	if !rejected(err) || errors.Is(err, configs.ErrStale) {
+	if !errdefs.IsRejection(err) || errors.Is(err, configs.ErrStale) {
 		return err
 	}
 	next := r
 	next.withdraw(Stopped, publishFailed(err))
 	return s.save(ctx, r, next)
-}
-
-// rejected reports whether a write has certainly not taken effect, and a retry would not help.
-func rejected(err error) bool {
-	kind := errdefs.KindOf(err)
-	return kind == errdefs.KindRejected || kind == errdefs.KindInvalid
 }
 
 func publishFailed(err error) *Reason {

@@ -213,7 +213,7 @@ func (s *Service) Start(ctx context.Context, req Request) (Status, error) {
 	switch err := s.launch(ctx, r, req.Content); {
 	case errors.Is(err, configs.ErrStale):
 		refusal = because(ConfigChanged, "the config or its beta release has just changed, so nothing was published")
-	case rejected(err):
+	case errdefs.IsRejection(err):
 		refusal = publishFailed(err)
 	case err != nil:
 		return Status{}, errdefs.Unavailable("rollout %s may or may not have started: %w; look at it before you try again", r.ID, err)

@@ -163,18 +163,12 @@ func (p *pass) put(ctx context.Context, o *backup.Object, exists bool) error {
 	err := p.to.Put(ctx, o, exists)
 	if err != nil {
 		err = fmt.Errorf("copy %s: %w", o.ID(), err)
-		if !isPermanent(err) {
+		if !errdefs.IsRejection(err) {
 			return err
 		}
 	}
 	p.record(err)
 	return nil
-}
-
-// isPermanent reports whether an error of [Target.Put] means that the target can never store the object.
-func isPermanent(err error) bool {
-	kind := errdefs.KindOf(err)
-	return kind == errdefs.KindInvalid || kind == errdefs.KindRejected
 }
 
 // record counts a change, or notes why an object was skipped.

@@ -14,6 +14,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/configs"
+	"nactor/internal/errdefs"
 	"nactor/internal/nacosclient"
 	"nactor/internal/progress"
 )
@@ -257,7 +258,7 @@ func (m *Merger) adopt(ctx context.Context, it *item) error {
 	switch {
 	case err == nil:
 		it.local = checksum(o)
-	case isPermanent(err): // it survives on the node
+	case errdefs.IsRejection(err): // it survives on the node
 		it.dirty = false
 	default:
 		return fmt.Errorf("adopt %s from the Java node: %w", it.id, err)
