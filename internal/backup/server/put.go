@@ -256,8 +256,8 @@ func (p *restorer) service(s *backup.Service) error {
 		return err
 	}
 	v := p.Reader.View(key)
-	if v != nil && v.Meta == nil && len(v.All())+len(v.Overrides) == 0 {
-		v = nil // such a service is not replicated, so its owner may not have it
+	if isExpiring(v) {
+		v = nil // its owner may not have it
 	}
 	do := func(outcome backup.Outcome, cmd naming.Command) error {
 		return p.write(outcome, func() error {
@@ -266,11 +266,13 @@ func (p *restorer) service(s *backup.Service) error {
 		})
 	}
 	if s.Configured() || len(s.Instances) == 0 {
+		var err error
 		if v == nil {
-			if err := createService(meta, func(cmd naming.Command) error { return do(backup.Created, cmd) }); err != nil {
-				return err
-			}
-		} else if err := p.settings(v, meta, do); err != nil {
+			v, err = p.create(key, meta, do)
+		} else {
+			err = p.settings(v, meta, do)
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -299,27 +301,29 @@ func (p *restorer) service(s *backup.Service) error {
 	return p.overrides(v, s.Overrides, outcome, do)
 }
 
-// createService also succeeds if the owner has the service, because it is empty there or a client has just registered.
-func createService(meta naming.ServiceMeta, do func(naming.Command) error) error {
-	createErr := do(naming.CreateService{Meta: meta})
-	if !isRejection(createErr) {
-		return createErr
+// create creates a service. If its owner turns out to have it, because it is empty there or new, create
+// restores its settings instead, and returns what the owner had.
+func (p *restorer) create(key naming.Key, meta naming.ServiceMeta, do func(backup.Outcome, naming.Command) error) (*naming.View, error) {
+	createErr := do(backup.Created, naming.CreateService{Meta: meta})
+	if !errdefs.IsRejection(createErr) {
+		return nil, createErr
 	}
-	err := do(naming.UpdateService{Meta: meta})
-	if isRejection(err) { // it does not exist
-		return createErr
-	}
-	for _, c := range meta.Clusters {
-		if err == nil {
-			err = do(naming.UpdateCluster{Cluster: c})
+	for _, model := range []naming.DataModel{naming.V2, naming.V1} { // the owner may maintain only one
+		owner, err := p.Registry.Do(p.ctx, key, naming.Inspect{DataModel: model})
+		if err != nil {
+			return nil, err
+		}
+		if owner.View != nil {
+			p.result.Outcome = ""
+			return owner.View, p.settings(owner.View, meta, do)
 		}
 	}
-	return err
+	return nil, createErr
 }
 
-func isRejection(err error) bool {
-	kind := errdefs.KindOf(err)
-	return kind == errdefs.KindInvalid || kind == errdefs.KindRejected
+// isExpiring reports whether a service has nothing that would keep it. Only some nodes know such a service.
+func isExpiring(v *naming.View) bool {
+	return v != nil && v.Meta == nil && len(v.All())+len(v.Overrides) == 0
 }
 
 // register restores a persistent instance with its override, in an order that never lists the
@@ -381,7 +385,8 @@ func (p *restorer) settings(v *naming.View, want naming.ServiceMeta, do func(bac
 	current.Clusters, want.Clusters = nil, slices.Clone(want.Clusters)
 	wantClusters := want.Clusters
 	want.Clusters = nil
-	if !reflect.DeepEqual(current, want) && (isDefault || p.conflict("the protect threshold, metadata or selector differs")) {
+	needsUpdate := !reflect.DeepEqual(current, want) || isExpiring(v) // stored settings keep it
+	if needsUpdate && (isDefault || p.conflict("the protect threshold, metadata or selector differs")) {
 		if err := do(backup.Updated, naming.UpdateService{Meta: want}); err != nil {
 			return err
 		}
