@@ -163,8 +163,8 @@ func (r *rollback) prepareJoin(ctx context.Context) error {
 	if err := r.checkAuth(ctx, r.others[0]); err != nil || r.JavaProc != nil {
 		return err
 	}
-	needOurVote := r.inProgress && handover.CheckLeader(ctx, r.others[0]) != nil
-	if needOurVote || r.peerWaits {
+	needsOurVote := r.inProgress && handover.CheckLeader(ctx, r.others[0]) != nil
+	if needsOurVote || r.peerWaits {
 		return nil
 	}
 	wait, cancel := progress.WithTimeout(ctx, stallTimeout)
