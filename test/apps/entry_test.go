@@ -75,6 +75,14 @@ func (e *entry) mustSet(t *testing.T, state string) {
 	must(t, e.update(ctx, func(string) string { return state }))
 }
 
+// writtenSince reports whether a write is in flight, or was acknowledged after a time.
+func (e *entry) writtenSince(at time.Time) bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	acked := e.writes[len(e.writes)-1].acked
+	return acked.IsZero() || acked.After(at)
+}
+
 // mismatch is a state that contradicts an acknowledged write.
 type mismatch struct {
 	entry         *entry

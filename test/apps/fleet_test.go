@@ -37,6 +37,8 @@ const (
 	unlisted = "unlisted"
 	plain    = "weight 1, map[zone:a]"
 	weighted = "weight 5, map[zone:b]"
+
+	unhealthy = "unhealthy" // follows one of the others
 )
 
 // The kinds of writes.
@@ -230,7 +232,7 @@ func (f *fleet) keepWriting(ctx context.Context, entries []*entry) {
 func (f *fleet) repair(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), startTimeout/2)
 	defer cancel()
-	for lost := f.audit(t); len(lost) > 0; lost = f.audit(t) {
+	for lost := f.audit(t, f.anyNode); len(lost) > 0; lost = f.audit(t, f.anyNode) {
 		t.Logf("repeating %d writes; %v", len(lost), lost[0])
 		for _, m := range lost {
 			must(t, m.entry.repeat(ctx))

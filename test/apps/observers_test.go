@@ -39,7 +39,7 @@ func stateIn(list []clienttest.Host, ip string) string {
 		}
 		state = append(state, fmt.Sprintf("weight %g, %v", h.Weight, h.Metadata))
 		if !h.Healthy {
-			state = append(state, "unhealthy")
+			state = append(state, unhealthy)
 		}
 	}
 	if state == nil {
@@ -142,11 +142,11 @@ func (f *fleet) receive(ctx context.Context, sub *subscriber) {
 	}
 }
 
-// audit returns one mismatch for each entry that is wrong on a random node, or at a subscriber.
-func (f *fleet) audit(t *testing.T) (lost []mismatch) {
+// audit returns one mismatch for each entry that is wrong on a node that pick returns, or at a subscriber.
+func (f *fleet) audit(t *testing.T, pick func() string) (lost []mismatch) {
 	for _, e := range f.changing[config] {
 		proctest.Eventually(t, proctest.Timeout, "a node has "+e.name, func() error {
-			addr := f.anyNode()
+			addr := pick()
 			began := time.Now()
 			content, err := f.servers.requestAt(addr, "GET", "/cs/configs", url.Values{"group": {clienttest.Group}, "dataId": {e.name}})
 			if err == nil {
@@ -157,7 +157,7 @@ func (f *fleet) audit(t *testing.T) (lost []mismatch) {
 	}
 	for _, s := range f.services {
 		proctest.Eventually(t, proctest.Timeout, "a node lists "+s.name, func() error {
-			list, err := f.query(f.anyNode(), s)
+			list, err := f.query(pick(), s)
 			lost = append(lost, list.wrong...)
 			return err
 		})

@@ -226,7 +226,7 @@ func (m *migration) phase(name string, action func(*testing.T), seamless bool) (
 		action(t)
 		time.Sleep(settleTime)
 
-		damage := m.fleet.journal.assess(t, len(m.homes), m.fleet.audit(t), !m.is1x, readRedos(t, m.homes))
+		damage := m.fleet.journal.assess(t, len(m.homes), m.fleet.lostWrites(t), !m.is1x, readRedos(t, m.homes))
 		calls := &result{scene: t.Name(), callers: m.callers(), failed: map[string]int{}}
 		results = append(results, damage, calls)
 		t.Log(damage)
