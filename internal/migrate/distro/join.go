@@ -108,7 +108,7 @@ func removeJoinSettings(home string) error {
 		return nil
 	}
 	err := editSettings(filepath.Join(home, oldSettingsFile), strings.NewReplacer(raftFirstSettings, "", warmUpSettings, "").Replace)
-	if err != nil && !errors.Is(err, errLink) {
+	if err != nil && (!errors.Is(err, errLink) || strings.Contains(springFiles(home), raftFirstSettings)) {
 		return err
 	}
 	err = setJoinSettings(home, "")

@@ -72,6 +72,19 @@ func TestSettingsLinkedToEachOther(t *testing.T) {
 	}
 }
 
+// A link to a file of the operator fails a rollback only if that has the setting that keeps Java down.
+func TestLinkedOldSettings(t *testing.T) {
+	for text, fails := range map[string]bool{"own=1\n": false, raftFirstSettings: true} {
+		home, shared := javaHome(t), filepath.Join(t.TempDir(), "shared.properties")
+		if err := errors.Join(os.WriteFile(shared, []byte(text), 0o644), os.Symlink(shared, filepath.Join(home, oldSettingsFile))); err != nil {
+			t.Fatal(err)
+		}
+		if err := removeJoinSettings(home); (err != nil) != fails {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
 // Of two files that name a bean, Spring would load only one.
 func TestSettingsMoveWhenLinkIsGone(t *testing.T) {
 	home := javaHome(t)
