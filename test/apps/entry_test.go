@@ -35,6 +35,7 @@ type entry struct {
 
 type write struct {
 	state string
+	began time.Time
 	acked time.Time // zero until then
 }
 
@@ -48,7 +49,7 @@ func (e *entry) update(ctx context.Context, next func(state string) string) erro
 	}
 	state = next(state)
 	e.mu.Lock()
-	e.writes = append(e.writes, write{state: state})
+	e.writes = append(e.writes, write{state: state, began: time.Now()})
 	e.mu.Unlock()
 	if err := retry(ctx, func() error { return e.send(state) }); err != nil {
 		return fmt.Errorf("write the %s %s: %w", e.kind, e.name, err)
@@ -75,12 +76,10 @@ func (e *entry) mustSet(t *testing.T, state string) {
 	must(t, e.update(ctx, func(string) string { return state }))
 }
 
-// writtenSince reports whether a write is in flight, or was acknowledged after a time.
-func (e *entry) writtenSince(at time.Time) bool {
+func (e *entry) lastWrite() write {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	acked := e.writes[len(e.writes)-1].acked
-	return acked.IsZero() || acked.After(at)
+	return e.writes[len(e.writes)-1]
 }
 
 // mismatch is a state that contradicts an acknowledged write.

@@ -41,6 +41,8 @@ type span struct{ from, to time.Time }
 
 func (s span) length() time.Duration { return max(0, s.to.Sub(s.from)) }
 
+func (s span) contains(at time.Time) bool { return at.After(s.from) && at.Before(s.to) }
+
 func (j *journal) reset() {
 	j.mu.Lock()
 	defer j.mu.Unlock()
@@ -54,6 +56,15 @@ func (j *journal) addList(o observed) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.lists = append(j.lists, o)
+}
+
+// sawWrong reports whether an entry was wrong in a list of that time.
+func (j *journal) sawWrong(e *entry, during span) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.ContainsFunc(j.lists, func(o observed) bool {
+		return during.contains(o.at) && slices.ContainsFunc(o.wrong, func(m mismatch) bool { return m.entry == e })
+	})
 }
 
 func (j *journal) addOutage(addr string, s span) {

@@ -18,12 +18,11 @@ const healTime = visible + 10*time.Second
 
 // lostWrites audits the fleet at the end of a phase.
 func (f *fleet) lostWrites(t *testing.T) []mismatch {
-	began := time.Now()
 	found := f.audit(t, f.anyNode)
 	if list, err := f.query(f.anyNode(), f.services[0]); err != nil || !list.nacos1 {
 		return found
 	}
-	return confirmUnhealthy(t, found, began, func() (all []mismatch) {
+	return f.journal.confirmUnhealthy(t, found, func() (all []mismatch) {
 		for _, addr := range f.servers.addrs {
 			all = append(all, f.audit(t, func() string { return addr })...)
 		}
@@ -31,11 +30,20 @@ func (f *fleet) lostWrites(t *testing.T) []mismatch {
 	})
 }
 
-// confirmUnhealthy keeps an instance that was unhealthy while it changed only if a later audit finds it wrong too.
-func confirmUnhealthy(t *testing.T, found []mismatch, began time.Time, auditAllNodes func() []mismatch) []mismatch {
+// mayHeal reports whether an instance has turned unhealthy only with its last write, which is recent.
+func (j *journal) mayHeal(m mismatch) bool {
+	last := m.entry.lastWrite()
+	recent := span{last.began, last.began.Add(healTime)}.contains(m.at)
+	sincePreviousWrite := span{last.began.Add(healTime - writerEntries*writeInterval), last.began}
+	lostDeregistration := m.want == last && last.state == unlisted // it would expire before the next audit
+	return strings.HasSuffix(m.got, unhealthy) && recent && !lostDeregistration && !j.sawWrong(m.entry, sincePreviousWrite)
+}
+
+// confirmUnhealthy keeps a mismatch that may heal only if a later audit finds its entry wrong too.
+func (j *journal) confirmUnhealthy(t *testing.T, found []mismatch, auditAllNodes func() []mismatch) []mismatch {
 	var lost, suspects []mismatch
 	for _, m := range found {
-		if strings.HasSuffix(m.got, unhealthy) && m.entry.writtenSince(began.Add(-healTime)) {
+		if j.mayHeal(m) {
 			suspects = append(suspects, m)
 		} else {
 			lost = append(lost, m)
@@ -59,26 +67,38 @@ func confirmUnhealthy(t *testing.T, found []mismatch, began time.Time, auditAllN
 func TestConfirmUnhealthy(t *testing.T) {
 	const sick = plain + ", " + unhealthy
 	for name, c := range map[string]struct {
-		got         string
-		age         time.Duration // of the last write
-		lasts, lost bool
+		written, got             string
+		age                      time.Duration // of the last write
+		wrongBefore, lasts, lost bool
 	}{
-		"while it changes":  {got: sick, age: time.Second},
-		"ever since":        {got: sick, age: time.Second, lasts: true, lost: true},
-		"without a change":  {got: sick, age: time.Minute, lost: true},
-		"another deviation": {got: unlisted, age: 5 * time.Second, lost: true},
+		"being deregistered":      {written: unlisted, got: sick, age: time.Second},
+		"being registered":        {written: plain, got: sick, age: time.Second},
+		"just registered":         {written: plain, got: sick, age: 5 * time.Second},
+		"ever since":              {written: plain, got: sick, age: time.Second, lasts: true, lost: true},
+		"registered long ago":     {written: plain, got: sick, age: time.Minute, lost: true},
+		"overdue deregistration":  {written: unlisted, got: sick, age: 12 * time.Second, lost: true},
+		"written after the audit": {written: plain, got: sick, age: -time.Second, lost: true},
+		"wrong before the write":  {written: plain, got: sick, age: time.Second, wrongBefore: true, lost: true},
+		"missing":                 {written: plain, got: unlisted, age: 5 * time.Second, lost: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				found := []mismatch{{entry: &entry{writes: []write{{plain, time.Now().Add(-c.age)}}}, got: c.got}}
-				lost := confirmUnhealthy(t, found, time.Now(), func() []mismatch {
+				now := time.Now()
+				previous, at := map[string]string{plain: unlisted, unlisted: plain}[c.written], now.Add(-c.age)
+				e := &entry{writes: []write{{state: previous, acked: now.Add(-time.Hour)}, {c.written, at, at}}}
+				found := e.compare("node", c.got, now)
+				var j journal
+				if c.wrongBefore {
+					j.addList(observed{at: now.Add(-time.Minute), wrong: found})
+				}
+				lost := j.confirmUnhealthy(t, found, func() []mismatch {
 					if c.lasts {
 						return found
 					}
 					return nil
 				})
-				if (len(lost) == 1) != c.lost {
-					t.Errorf("lost: %v", lost)
+				if len(found) != 1 || (len(lost) == 1) != c.lost {
+					t.Errorf("found %v, lost %v", found, lost)
 				}
 			})
 		})

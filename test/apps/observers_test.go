@@ -124,7 +124,10 @@ func (sub *subscriber) audit() (wrong []mismatch) {
 	sub.mu.Lock()
 	defer sub.mu.Unlock()
 	for s, list := range sub.lists {
-		wrong = append(wrong, s.compare(sub.SDK.Name, list, time.Now().Add(-sub.queryInterval(list)))...)
+		for _, m := range s.compare(sub.SDK.Name, list, time.Now().Add(-sub.queryInterval(list))) {
+			m.at = time.Now()
+			wrong = append(wrong, m)
+		}
 	}
 	return wrong
 }
