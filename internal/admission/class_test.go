@@ -206,24 +206,28 @@ func TestYieldLetsSocketsBeRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var read atomic.Int64
+	read := make(chan struct{}, 1)
 	var reader sync.WaitGroup
 	defer reader.Wait()
 	defer peer.Close()
 	reader.Go(func() {
 		defer socket.Close()
 		for _, err := socket.Read(make([]byte, 1)); err == nil; _, err = socket.Read(make([]byte, 1)) {
-			read.Add(1)
+			read <- struct{}{}
 		}
 	})
 	const rounds = 100
+	n := 0
 	for range rounds {
 		if _, err := peer.Write([]byte{0}); err != nil {
 			t.Fatal(err)
 		}
 		p.yield()
+		p.yield() // one poll wakes both, in any order
+		n += len(read)
+		<-read // if the kernel has preempted the reader in a system call, only this round misses
 	}
-	if n := read.Load(); n < rounds/2 { // one poll wakes both, in any order
+	if n < rounds/2 {
 		t.Errorf("the reader got %d of %d messages", n, rounds)
 	}
 }
