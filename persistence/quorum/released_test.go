@@ -30,6 +30,7 @@ func TestReleasedMembers(t *testing.T) {
 		"a713ab3-cluster": 13,
 		"7681234-cluster": 13,
 		"b5bace6-cluster": 13,
+		"7a808ec-cluster": 13,
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))

@@ -44,6 +44,8 @@ func TestReleasedRecords(t *testing.T) {
 		"b5bace6-standalone":    counts(11, 35, 18, 84),
 		"7681234-cluster":       counts(11, 35, 18, 101),
 		"b5bace6-cluster":       counts(11, 35, 18, 101),
+		"7a808ec-standalone":    counts(11, 35, 18, 84),
+		"7a808ec-cluster":       counts(11, 35, 18, 101),
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))

@@ -17,6 +17,7 @@ func TestReleasedHomes(t *testing.T) {
 		"a713ab3-standalone": 13,
 		"7681234-standalone": 13,
 		"b5bace6-standalone": 13,
+		"7a808ec-standalone": 13,
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))

@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/name: nactor
     app.kubernetes.io/instance: "nactor"
   annotations:
-    checksum/pod: "00d1c0bf7d24e15a8f902a8c71c8b72e1e6f24e26fb58fa2e0a3a9277b687f85"
+    checksum/pod: "a2988b45dc7c9cf3cef242e760e71ee2a41884428a1336b682980163ecffa8c0"
 spec:
   serviceName: nactor-nodes
   replicas: 3
@@ -114,7 +114,7 @@ spec:
                   matchLabels: {app: nactor}
       containers:
         - name: nactor
-          image: "nactor:0.7.0"
+          image: "nactor:0.8.0"
           imagePullPolicy: IfNotPresent
           env:
             - {name: MODE, value: cluster}
