@@ -20,11 +20,11 @@ import (
 	"nactor/internal/settings"
 )
 
-var update = flag.Bool("update", false, "add new entries to testdata/promises.txt (for a release)")
+var update = flag.Bool("update", false, "rewrite the generated files; for a release, testdata/promises.txt too")
 
-// TestPromises checks backward compatibility. Programs depend on commands, flags, settings, routes
-// with their parameters, and metrics. testdata/promises.txt lists those of the last release, and
-// none may be removed. An obsolete one must still be accepted as a no-op.
+// TestPromises checks that programs that follow the manual of the last release keep working.
+// testdata/promises.txt lists the commands, flags, settings, routes with their parameters, and metrics
+// that this manual documents.
 func TestPromises(t *testing.T) {
 	const file = "testdata/promises.txt"
 	b, err := os.ReadFile(file)
@@ -42,10 +42,9 @@ func TestPromises(t *testing.T) {
 	collectRoutes(t, add)
 	collectMetrics(t, add)
 	for _, p := range released {
-		if !supported[p] {
-			t.Errorf("%s was removed, which breaks programs that rely on it", p)
+		if !supported[p] && !*update {
+			t.Errorf("%s is gone: restore it, or delete it from %s and add its upgrade step to the changelog", p, file)
 		}
-		supported[p] = true
 	}
 	if *update {
 		if err := os.WriteFile(file, []byte(strings.Join(slices.Sorted(maps.Keys(supported)), "\n")+"\n"), 0o644); err != nil {
@@ -54,12 +53,13 @@ func TestPromises(t *testing.T) {
 	}
 }
 
+// collectCommands collects what docs/commands.md has, which is all that is not hidden.
 func collectCommands(c *cobra.Command, name string, add func(...string)) {
 	add("command", name)
-	if name == "nactor bench" { // it forwards all arguments
-		c = bench.Command()
-	}
 	flags := func(f *pflag.Flag) {
+		if f.Hidden {
+			return
+		}
 		add("command", name, "--"+f.Name)
 		if f.Shorthand != "" {
 			add("command", name, "-"+f.Shorthand)
@@ -68,7 +68,9 @@ func collectCommands(c *cobra.Command, name string, add func(...string)) {
 	c.LocalFlags().VisitAll(flags)
 	c.InheritedFlags().VisitAll(flags)
 	for _, sub := range c.Commands() {
-		collectCommands(sub, name+" "+sub.Name(), add)
+		if sub.IsAvailableCommand() {
+			collectCommands(sub, name+" "+sub.Name(), add)
+		}
 	}
 }
 
@@ -99,7 +101,13 @@ func collectRoutes(t *testing.T, add func(...string)) {
 	}
 }
 
+// collectMetrics collects the metrics of Nactor that docs/metrics.md names, and all others, which that
+// page covers as those of Go, of the process, and of Nacos's dashboards.
 func collectMetrics(t *testing.T, add func(...string)) {
+	manual, err := os.ReadFile("../../docs/metrics.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	label := regexp.MustCompile(`(\w+)="(?:[^"\\]|\\.)*"`)
 	for line := range bytes.Lines(scrapeMetrics(t, settings.Options{Mode: "standalone", Set: []string{"server.port=0", "server.address=127.0.0.1"}})) {
 		name, rest, found := strings.Cut(string(line), "{")
@@ -107,6 +115,9 @@ func collectMetrics(t *testing.T, add func(...string)) {
 			continue
 		}
 		name, _, _ = strings.Cut(name, " ")
+		if strings.HasPrefix(name, "nactor_") && !bytes.Contains(manual, []byte("`"+name+"`")) {
+			continue
+		}
 		add("metric", name)
 		if !found {
 			continue
