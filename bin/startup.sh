@@ -124,13 +124,21 @@ mkdir -p "$BASE_DIR/logs" || error_exit "cannot create $BASE_DIR/logs"
 touch "$LOG" || error_exit "cannot write $LOG"
 begin=$(($(wc -l <"$LOG") + 1))
 
-echo "$PROGRAM $*"
+# The value of a setting may be a secret, and others can read the log.
+command_line=$PROGRAM
+for argument; do
+    case $argument in
+        *=*) argument="${argument%%=*}=******" ;;
+    esac
+    command_line="$command_line $argument"
+done
+echo "$command_line"
 case $mode$storage in
     standalone*) echo "nacos is starting with standalone" ;;
     defaultembedded) echo "nacos is starting" ;; # the server logs which mode it chose
     *) echo "nacos is starting with cluster" ;;
 esac
-echo "$PROGRAM $*" >>"$LOG"
+echo "$command_line" >>"$LOG"
 write_pid() { [ -z "$pid_file" ] || echo "$1" >"$pid_file"; }
 if [ -n "$foreground" ]; then
     write_pid $$

@@ -135,9 +135,14 @@ func TestStartAndShutdown(t *testing.T) {
 			bin := filepath.Join(h.dir, "bin")
 			h.run(shell, bin, "shutdown.sh").want(t, 255, "No nacosServer running.")
 
-			r := h.run(shell, bin, "startup.sh", "-m", "standalone", "-p", "embedded", "-f", "naming", "-s", "nacos-server")
+			r := h.run(shell, bin, "startup.sh", "-m", "standalone", "-p", "embedded", "-f", "naming", "-s", "nacos-server",
+				"--", "--set", "nactor.cluster.key=a secret with spaces")
 			r.want(t, 0, "nacos is starting with standalone",
 				"nacos is starting，you can check the "+h.dir+"/logs/start.out", "nacos is ready, pid ")
+			r.want(t, 0, " --set nactor.cluster.key=****** --set ")
+			if log := h.read("logs/start.out"); strings.Contains(log, "secret") {
+				t.Errorf("start.out has the key:\n%s", log)
+			}
 			pid, _, err := homedir.RunningServer(filepath.Join(h.dir, "data"))
 			if err != nil || pid == 0 {
 				t.Fatal("no server is running in the home:", pid, err)

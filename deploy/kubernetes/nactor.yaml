@@ -2,7 +2,7 @@
 #
 # A three-node cluster. Set the image, and before the first deployment create the cluster key:
 #
-#   kubectl create secret generic nactor --from-literal=cluster-key="$(openssl rand -hex 32)"
+#   openssl rand -hex 32 | kubectl create secret generic nactor --from-file=cluster-key=/dev/stdin
 #   kubectl apply -f deploy/kubernetes/nactor.yaml
 #
 # Applications use the address nactor:8848. A rolling upgrade replaces one node at a time and waits until it is ready.

@@ -10,12 +10,14 @@ import (
 func TestRedact(t *testing.T) {
 	r := NewRedactor([]string{"", "nacos", "cluster-key", "cluster-key-2"})
 	for text, want := range map[string]string{
-		"code=ABCDEFGHIJKLMNOPQRSTUVWX27 home=/opt/nacos": "code=****** home=/opt/nacos",
-		"code=503 at http://a:8848/x?name=g@@s":           "code=503 at http://a:8848/x?name=g@@s",
-		"got eyJhbGciOi.eyJzdWIi.c2ln-_ from":             "got ****** from",
-		"mysql://root:p@ss@db:3306/nacos":                 "mysql://******@db:3306/nacos",
-		`{"r":"/x?accessToken=abc&password=p%20w"}`:       `{"r":"/x?accessToken=******&password=******"}`,
-		"cluster-key-2, cluster-key":                      "******, ******",
+		"code=ABCDEFGHIJKLMNOPQRSTUVWX27 home=/opt/nacos":                                             "code=****** home=/opt/nacos",
+		"code=503 at http://a:8848/x?name=g@@s":                                                       "code=503 at http://a:8848/x?name=g@@s",
+		"got eyJhbGciOi.eyJzdWIi.c2ln-_ from":                                                         "got ****** from",
+		"mysql://root:p@ss@db:3306/nacos":                                                             "mysql://******@db:3306/nacos",
+		`{"r":"/x?accessToken=abc&password=p%20w"}`:                                                   `{"r":"/x?accessToken=******&password=******"}`,
+		"/a/nactor server --home /a -m cluster --set nactor.cluster.key=two words -p embedded\nnext":  "/a/nactor server --home /a -m cluster --set nactor.cluster.key=******\nnext",
+		"java -Ddb.password.0=a -Dnacos.core.auth.server.identity.value=b -Dserver.port=1 key=orders": "java -Ddb.password.0=****** -Dnacos.core.auth.server.identity.value=****** -Dserver.port=1 key=orders",
+		"cluster-key-2, cluster-key":                                                                  "******, ******",
 	} {
 		if got := r.Redact(text); got != want {
 			t.Errorf("%s: got %s, want %s", text, got, want)

@@ -12,6 +12,9 @@ const mask = "******"
 // nacos, would only reveal it.
 const minSecret = 8
 
+// secretSetting matches a setting with a secret on the command line of a server, Nacos's too.
+var secretSetting = regexp.MustCompile(`(?i)(\b[\w-]+\.[\w.-]*(?:password|secret|token|key|credentials?|identity\.value|webhook\.url)(?:\.\w+|\[\d+\])?=)([^\s"\\]+)`)
+
 // patterns match secrets by their form. The first group, and the second if there is one, are kept.
 var patterns = []*regexp.Regexp{
 	regexp.MustCompile(`(\bcode=)[A-Z2-7]{26,}`),                              // the setup code
@@ -19,6 +22,7 @@ var patterns = []*regexp.Regexp{
 	regexp.MustCompile(`(://)[^\s/@"]*:[^\s/?"]*(@)`),                         // user and password in a URL
 	regexp.MustCompile(`(Bearer )[\w.~+/=-]{16,}`),                            // any other token
 	regexp.MustCompile(`((?:[Pp]assword|pwd|[Ss]ecret|[Tt]oken)=)[^\s&"\\]+`), // a parameter
+	regexp.MustCompile(`( server --home [^=\n]*=).*`),                         // the settings in start.out, whose values may have spaces
 }
 
 // Redactor masks secrets in text.
@@ -38,9 +42,15 @@ func NewRedactor(secrets []string) *Redactor {
 
 // Redact returns text with its secrets masked.
 func (r *Redactor) Redact(text string) string {
-	text = r.known.Replace(text)
+	text = secretSetting.ReplaceAllString(r.known.Replace(text), "${1}"+mask)
 	for _, p := range patterns {
 		text = p.ReplaceAllString(text, "${1}"+mask+"${2}")
 	}
 	return text
+}
+
+// HasSecretSetting reports whether the end of a log has a command line with a secret.
+func HasSecretSetting(path string) bool {
+	text, _ := tail(path) // a missing log has no secret
+	return slices.ContainsFunc(secretSetting.FindAllStringSubmatch(string(text), -1), func(m []string) bool { return m[2] != mask })
 }

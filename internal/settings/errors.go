@@ -15,17 +15,20 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	value := e.Value
-	if value != "" && secretKey.MatchString(e.Key) {
-		value = "******"
-	}
-	value = passwordInParens.ReplaceAllString(passwordInURL.ReplaceAllString(value, "$1******$2"), "$1******")
-	value = passwordParameter.ReplaceAllString(value, "$1******")
-	text := fmt.Sprintf("%s: %q %s", e.Key, value, e.Problem)
+	text := fmt.Sprintf("%s: %q %s", e.Key, masked(e.Key, e.Value), e.Problem)
 	if e.Source != "" {
 		text += " (" + e.Source + ")"
 	}
 	return text
+}
+
+// masked returns the value of a setting without its secrets.
+func masked(key, value string) string {
+	if value != "" && secretKey.MatchString(key) {
+		return "******"
+	}
+	value = passwordInParens.ReplaceAllString(passwordInURL.ReplaceAllString(value, "$1******$2"), "$1******")
+	return passwordParameter.ReplaceAllString(value, "$1******")
 }
 
 // secretKey matches keys whose values are never printed.

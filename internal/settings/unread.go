@@ -14,8 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// This file finds the sources of settings that Nacos reads and this server does not. Applying them
-// could lock out a deployment that runs without them, so they are only named.
+// This file finds the sources of settings that Nacos may read and this server does not.
 
 // springFile matches the names that Spring reads, with those of profiles and of Nacos's older images.
 var springFile = regexp.MustCompile(`^(application|custom)(-.+)?\.(properties|ya?ml)(\.txt)?$`)
@@ -83,17 +82,20 @@ func (p *Properties) foreignSources() (all []source) {
 		if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || path == p.File() {
 			continue
 		}
-		// A file that cannot be parsed has a warning of its own, as does each location.
-		name := InHome(p.home, path)
-		if ext := filepath.Ext(path); ext == ".yml" || ext == ".yaml" {
-			text, _ := readText(path, name)
-			all = append(all, yamlSources(name, text)...)
-		} else {
-			values, _ := readProperties(path, name)
-			all = append(all, source{name, values})
-		}
+		all = append(all, fileSources(path, InHome(p.home, path))...)
 	}
 	return all
+}
+
+// fileSources returns the documents of a settings file. It omits what cannot be parsed: such a file
+// has a warning or an error of its own.
+func fileSources(path, name string) []source {
+	if ext := filepath.Ext(path); ext == ".yml" || ext == ".yaml" {
+		text, _ := readText(path, name)
+		return yamlSources(name, text)
+	}
+	values, _ := readProperties(path, name)
+	return []source{{name, values}}
 }
 
 // springLocations returns the files that the settings, or Java's flags, tell Spring to read.

@@ -101,6 +101,10 @@ func TestFirstAdministrator(t *testing.T) {
 	}
 	code := filepath.Join(s.Home, "data", "first-admin.code")
 	proctest.Eventually(t, proctest.Timeout, "the setup code file exists", func() bool { _, err := os.Stat(code); return err == nil })
+	proctest.Eventually(t, proctest.Timeout, "the log names that file", func() bool { return strings.Contains(s.Log("nacos.log"), code) })
+	if text, _ := os.ReadFile(code); strings.Contains(s.Log("nacos.log"), strings.TrimSpace(string(text))) {
+		t.Error("the log has the setup code")
+	}
 	for _, args := range [][]string{
 		{"user", "create", "nacos", "--admin", "--home", s.Home}, {"login", "--server", s.Addr}, {"members", "--server", s.Addr},
 		{"user", "create", "second", "--admin", "--server", s.Addr}, {"actors", "--server", s.Addr},

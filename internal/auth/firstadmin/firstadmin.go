@@ -121,7 +121,7 @@ func (s Setup) writeCode() {
 		s.Logger.Warn("cannot write the setup code for the first administrator", "err", err)
 	}
 	s.Logger.Warn("there is no administrator yet: run nactor user create nacos --admin in this home, "+
-		"or send this code to POST /nacos/v1/auth/users/admin", "code", code, "home", s.Settings.Home)
+		"or enter the setup code from this file in the console", "file", s.path(CodeFile), "home", s.Settings.Home)
 }
 
 func (s Setup) removeFiles() {

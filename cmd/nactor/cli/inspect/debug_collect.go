@@ -169,6 +169,9 @@ func (d *debugCollector) addNode(c *admin.Client, dir string) {
 		d.miss(dir+"/settings.txt and logs", err)
 		return
 	}
+	for name, text := range report.Files { // the node may run a release that masks less
+		report.Files[name] = d.redactor.Redact(text)
+	}
 	d.archive.AddReport(dir, report)
 }
 

@@ -110,7 +110,7 @@ func checkHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 	}
 	findings := slices.Concat(doctor.Home(cfg, err), doctor.NextBoot(home, pid), doctor.Firewall(home))
 	if properties, err := settings.LoadProperties(o); err == nil { // also if they are invalid, as a Nacos's often are
-		findings = append(findings, compat.Home(properties)...)
+		findings = slices.Concat(findings, compat.Home(properties), doctor.Secrets(properties))
 		if pid == 0 { // a running server reports this itself
 			findings = append(findings, node.InspectDatabase(ctx, properties)...)
 		}

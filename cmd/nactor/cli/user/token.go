@@ -19,7 +19,7 @@ func TokenCommand() *cobra.Command {
 login as NACTOR_USER, else the one saved by nactor login.
 
 Exits with 1 if there is none, or if the server no longer accepts it.`,
-		Example: `  curl -H "Authorization: Bearer $(nactor token)" localhost:8848/nacos/v1/core/cluster/nodes`,
+		Example: `  curl -H @<(echo "Authorization: Bearer $(nactor token)") localhost:8848/nacos/v1/core/cluster/nodes`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c := cli.NewClient(server.Address())
