@@ -15,12 +15,14 @@ import (
 // Access holds the authentication settings.
 type Access struct {
 	Required      bool        // clients must authenticate
+	Protected     bool        // nobody has decided on Required, so public addresses are not served
 	Secret        auth.Secret // signs tokens; if nil, the nodes agree on one. Never nil when Required
 	OwnKeyDiffers bool        // Secret comes from a setting that Java does not read, and Java's has another key or none
 	JavaSecret    auth.Secret // signs the tokens of the cluster's Java nodes; nil if they use Secret
 	TokenTTL      time.Duration
 	AdminPassword string         // initial password of the first administrator; if empty, someone has to create one
 	Trusted       []netip.Prefix // callers from these networks are administrators, unless Required
+	TrustAllUsers bool           // Trusted is set explicitly, and covers all users of this machine
 	TrustedHosts  []string       // the host names that those callers may use, beside localhost
 	Identity      Identity
 	LDAP          *ldap.Config // nil if there is no directory
@@ -46,6 +48,8 @@ type Identity struct{ Header, Value string }
 func (r *reader) access() Access {
 	a := Access{
 		Required:      r.bool(keyAuth),
+		Protected:     r.p.Value(keyAuth) == "",
+		TrustAllUsers: r.p.Value(keyTrusted) != "",
 		AdminPassword: r.string(keyAdminPassword),
 		Trusted:       r.trustedNetworks(),
 		TrustedHosts:  r.list(keyTrustedHosts),

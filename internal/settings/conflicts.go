@@ -49,6 +49,7 @@ func settingNames() [][]string {
 // conflicts returns a warning for each such variable.
 func conflicts(c *Config, o Options) (out []string) {
 	p := c.Raw
+	out = p.ignoredVariables()
 	for _, names := range settingNames() {
 		out = append(out, p.conflict(names)...)
 		for _, name := range names {

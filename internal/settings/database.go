@@ -56,7 +56,7 @@ const KeepAddressAdvice = "a standalone one can keep its address with the steps 
 
 // UnsupportedPlatform returns the database platform of the Java server of a home, if this server lacks it.
 func (c JavaCommand) UnsupportedPlatform(home string) string {
-	java := readJava(home, c, false)
+	java := readJava(home, c, nil)
 	for _, key := range []string{keyPlatform33, keyPlatform22, keyPlatform} {
 		name := java.value(key)
 		r := &reader{p: &Properties{file: map[string]string{keyPlatform: name}}}

@@ -12,7 +12,7 @@ import (
 var shareable = []string{
 	keyAddress, keyConsolePort, keyHidden, keyIP, keyServerIP, keyPreferred, keyIgnored, keyTomcatMaxConns,
 	keyPlatform, keyPlatform22, keyLimits, keyTrustedHosts, keyLDAPCA, keyOIDCIssuer, keyOIDCExternalURL,
-	keySSL, keySSLCert, keySSLStore, keySSLBundle, keySSLTrustCert, keySSLTrustStore, keySSLProtocols, keySSLCiphers, keySSLPlain,
+	keySSL, keySSLCert, keySSLStore, keySSLBundle, keySSLTrustCert, keySSLTrustStore, keySSLProtocols, keySSLCiphers,
 	keyTLSProtocols, keyTLSCiphers, keyMembers, keyLookup, keyAddressDomain, keyJoin,
 	keyWebhookFormat, keyWebhookKinds, keyWebhookNamespaces, keyWebhookConsoleURL, keyLogLevelNaming, keyLogLevelRaft, keyLogLevelPush,
 }

@@ -12,6 +12,7 @@ import (
 type JavaCommand struct {
 	Args, Env []string
 	Dir       string // the working directory
+	Version   string // of Nacos; "" if it is unknown
 }
 
 // javaLaunch is a command line as the JVM and Spring parse it.

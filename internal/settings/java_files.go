@@ -51,8 +51,11 @@ func (j *javaSettings) readFiles(jar string) {
 		first = slices.Concat(first, l.readOwnFile(additional))
 	}
 	j.sources = slices.Concat(first, l.readGroups(groups)) // they may activate profiles
-	l.profiles = listOr(slices.Concat(j.list("spring.profiles.include"), j.list("spring.profiles.active")),
-		listOr(j.list("spring.profiles.default"), "default")...)
+	active := slices.Concat(j.list("spring.profiles.include"), j.list("spring.profiles.active"))
+	if isTrue(j.value(keyStandalone)) { // Nacos activates this profile itself
+		active = append(active, "standalone")
+	}
+	l.profiles = listOr(active, listOr(j.list("spring.profiles.default"), "default")...)
 	for _, profile := range l.profiles {
 		l.profiles = append(l.profiles, j.list("spring.profiles.group."+profile)...)
 	}
@@ -226,8 +229,8 @@ func (l *springLoader) text(path string) (name, text string, err error) {
 		name = mainFile
 	}
 	text, err = readText(path, name)
-	if name == mainFile && l.reverted {
-		text = RevertChanges(text)
+	if name == mainFile && l.edit != nil {
+		text = l.edit(text)
 	}
 	return name, text, err
 }

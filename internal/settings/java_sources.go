@@ -12,8 +12,8 @@ import (
 type javaSettings struct {
 	command     JavaCommand
 	home        string
-	reverted    bool     // read the main file without the changes of a [Takeover]
-	sources     []source // highest precedence first
+	edit        func(string) string // changes the text of the main file; may be nil
+	sources     []source            // highest precedence first
 	system, env source
 	unread      []string        // the sources that cannot be read, with the reason
 	used        map[string]bool // the properties that have been looked up, by [springName]
@@ -25,15 +25,19 @@ const (
 	argumentSource    = "a -- argument"
 	systemSource      = "a -D flag"
 	environmentSource = "the environment"
+	inlineSource      = "spring.application.json"
 	jarSource         = "the jar"
 	mainFile          = "conf/application.properties"
 )
 
-func readJava(home string, c JavaCommand, reverted bool) *javaSettings {
+// DefaultSource is the [Change.Source] of a value that Java has without any setting.
+const DefaultSource = "the defaults of Nacos"
+
+func readJava(home string, c JavaCommand, edit func(string) string) *javaSettings {
 	c.Dir = cmp.Or(c.Dir, home)
 	l := c.parse()
 	j := &javaSettings{
-		command: c, home: home, reverted: reverted, used: map[string]bool{}, variables: map[string]bool{},
+		command: c, home: home, edit: edit, used: map[string]bool{}, variables: map[string]bool{},
 		system: source{systemSource, l.system}, env: source{environmentSource, map[string]string{}},
 	}
 	for _, file := range l.unread {
@@ -55,11 +59,10 @@ func readJava(home string, c JavaCommand, reverted bool) *javaSettings {
 	l.system["user.dir"] = c.Dir
 	l.system["user.home"] = cmp.Or(l.system["user.home"], j.env.values["HOME"])
 	j.sources = []source{{argumentSource, l.arguments}, j.system, j.env}
-	const inline = "spring.application.json"
-	text, _ := j.lookup(inline)
-	j.sources = slices.Insert(j.sources, 1, yamlSources(inline, text)...)
+	text, _ := j.lookup(inlineSource)
+	j.sources = slices.Insert(j.sources, 1, yamlSources(inlineSource, text)...)
 	j.readFiles(l.jar)
-	j.implyManagementAuth()
+	j.sources = append(j.sources, j.loginDefaults())
 	return j
 }
 

@@ -46,11 +46,12 @@ func authKeys(c *Config) []Key {
 	return []Key{
 		{
 			Name: keyAuth, Default: "false",
-			Description: "true: require authentication. See the [security guide](authentication.md).",
+			Description: "true: require [authentication](authentication.md). Unset: [serve only private networks](authentication.md#protected-mode). " +
+				"A variable cannot turn off what the file turns on.",
 		},
 		{
 			Name: keyAdminAuth, Default: "false",
-			Description: "true: require authentication on `/v3/admin` in any case. The v1 and v2 APIs are not affected.",
+			Description: "true: like `nactor.auth.protect-management`. false, if set explicitly beside that: leave `/v3/admin` open.",
 		},
 		{Name: keyConsoleAuth, Default: "false", Description: "The same for `/v3/console`."},
 		{
@@ -96,11 +97,11 @@ func authKeys(c *Config) []Key {
 		{
 			Name: keyTrusted, Default: "127.0.0.1,::1",
 			Description: "Addresses and networks that may perform admin operations without a token while authentication is " +
-				"off. `none`: no address.",
+				"off. `none`: no address. Unset: on Linux, only root and the server's user are trusted.",
 		},
 		{
 			Name:        keyTrustedHosts,
-			Description: "Host names that those addresses may use in the URL, beside `localhost` and IP addresses.",
+			Description: "Host names that those addresses, and browsers on the server's machine, may use in the URL, beside `localhost` and IP addresses.",
 		},
 		{
 			Name: keyLDAPURL, Default: "ldap://localhost:389",
@@ -179,8 +180,8 @@ func tlsKeys(c *Config) []Key {
 	return []Key{
 		{
 			Name: keySSL,
-			Description: "true: enable HTTPS; plain HTTP then works only from this machine. Empty: a certificate enables " +
-				"HTTPS, and plain HTTP stays open.",
+			Description: "true: enable HTTPS; plain HTTP then works only from this machine. Empty: true if " +
+				"a certificate is set.",
 		},
 		{
 			Name: keySSLCert,
@@ -221,9 +222,8 @@ func tlsKeys(c *Config) []Key {
 				"not at all. Empty: Go's defaults.",
 		},
 		{
-			Name: keySSLPlain,
-			Description: "true: also accept plain HTTP from any address, on the same port. Empty: true unless " +
-				"`server.ssl.enabled` is true or client certificates are required.",
+			Name: keySSLPlain, Default: "false",
+			Description: "true: also accept plain HTTP from any address, on the same port.",
 		},
 		{Name: keyTLS, Default: "false", Description: "true: enable TLS for gRPC."},
 		{Name: keyTLSPlain, Default: "true", Description: "false: reject 2.x clients that do not use TLS."},

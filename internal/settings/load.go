@@ -58,6 +58,7 @@ func load(o Options, why ignored) (*Config, error) {
 			"in place of Nacos 2.x, for one token lifetime", keyTokenSecret20, err)
 	}
 	c.HTTP, c.GRPC = r.httpTLS(), r.grpcTLS()
+	r.checkDemands(c, o.Changes)
 	c.AsVersion = r.version(o.AsVersion)
 	c.LimitConfigs = r.boolOr(keyLimits, c.Storage == Embedded)
 	r.limits(c)
@@ -199,10 +200,12 @@ func loadProperties(home string, o Options) (*Properties, error) {
 		return nil, err
 	}
 	env := newEnvironment(environ(o))
-	return &Properties{
+	p := &Properties{
 		home: home, file: normalizeDBKeys(withChanges(file, o.Changes)), fileName: mainFile, env: env, javaOptions: env.javaOptions(),
 		set: normalizeDBKeys(set), read: map[string]bool{}, emptyEnv: emptyVariables(environ(o)),
-	}, nil
+	}
+	p.keepLoginsOn()
+	return p, nil
 }
 
 func environ(o Options) []string {

@@ -2,8 +2,10 @@ package settings
 
 import (
 	"slices"
+	"strconv"
 
 	"nactor/internal/auth"
+	"nactor/internal/naming"
 )
 
 // ManagementAuthAdvice says how to get the protection that Nacos 3 has by default.
@@ -20,13 +22,17 @@ const (
 var nacos3Keys = []string{keyMainPort, keyContextPath3, keyDeployment, keyNacosConsolePort}
 
 // ProtectsManagement reports whether these properties turn [Access.Management] on.
-func (p *Properties) ProtectsManagement() bool { return p.isOn(p.Value(KeyManagementAuth)) }
+// Either switch of Nacos 3 does, because the v1 and v2 APIs offer all that the v3 API does.
+func (p *Properties) ProtectsManagement() bool {
+	isOn := func(key string) bool { return p.isOn(p.Value(key)) }
+	return isOn(KeyManagementAuth) || isOn(keyAdminAuth) || isOn(keyConsoleAuth)
+}
 
 // management reads what requires a login although applications may need none.
 func (r *reader) management(a *Access) {
-	a.Management = r.bool(KeyManagementAuth)
-	a.AdminAPI = r.v3Auth(keyAdminAuth, "/v3/admin", a)
-	a.ConsoleAPI = r.v3Auth(keyConsoleAuth, "/v3/console", a)
+	a.Management = r.bool(KeyManagementAuth) || r.p.ProtectsManagement()
+	a.AdminAPI = r.v3Auth(keyAdminAuth, a)
+	a.ConsoleAPI = r.v3Auth(keyConsoleAuth, a)
 	if !a.Management {
 		return
 	}
@@ -37,30 +43,28 @@ func (r *reader) management(a *Access) {
 	}
 }
 
-// v3Auth reads a switch that requires authentication on a part of the v3 API. It cannot open what
-// keyAuth closes. Nacos 3 ships with these switches on and keyAuth off, so that only gets a warning.
-func (r *reader) v3Auth(key, path string, a *Access) bool {
+// v3Auth reads the switch of a part of the v3 API. It cannot open what keyAuth closes.
+func (r *reader) v3Auth(key string, a *Access) bool {
 	on := r.boolOr(key, a.NeedsAccounts())
-	switch {
-	case on && !a.NeedsAccounts():
-		r.warn(key, "protects only "+path+": anyone can read and change services and configs through the other APIs "+
-			"and the web console until "+keyAuth+" is true. For the protection of Nacos 3, "+ManagementAuthAdvice)
-	case !on && a.Required:
+	if !on && a.Required {
 		r.warn(key, "is ignored: "+keyAuth+" covers all APIs and the console")
 	}
 	return on || a.Required
 }
 
-// implyManagementAuth gives a Nacos 3 that protects only its admin API or console the setting that does
-// so here, which is then carried over like its own.
-func (j *javaSettings) implyManagementAuth() {
-	isNacos3 := slices.ContainsFunc(nacos3Keys, func(key string) bool {
+// loginDefaults returns the switches of a Java server that sets none. Nacos 3 requires a login for
+// management by default, and from 3.3 on for applications too.
+func (j *javaSettings) loginDefaults() source {
+	version := naming.ParseNacosVersion(j.command.Version)
+	values := map[string]string{keyAuth: strconv.FormatBool(version.AtLeast(3, 3))}
+	hasKey := func(key string) bool {
 		return slices.ContainsFunc(j.sources, func(s source) bool { return s.values[key] != "" })
-	})
-	protects := func(key string) bool { return isTrue(j.value(key)) || (isNacos3 && j.value(key) == "") }
-	if !isTrue(j.value(keyAuth)) && (protects(keyAdminAuth) || protects(keyConsoleAuth)) {
-		j.sources = append(j.sources, source{"the login that Nacos 3 requires", map[string]string{KeyManagementAuth: "true"}})
 	}
+	if version.AtLeast(3, 0) || slices.ContainsFunc(nacos3Keys, hasKey) {
+		values[keyAdminAuth] = "true"
+		values[keyConsoleAuth] = "true"
+	}
+	return source{DefaultSource, values}
 }
 
 // ManagementProblems names who must log in after the takeover of a Nacos 3 that protects only management.

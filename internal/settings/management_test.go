@@ -20,7 +20,7 @@ func TestTakeoverKeepsTheLoginOfNacos3(t *testing.T) {
 		keyAdminAuth + "=true":                {true, true, true, false},
 		nacos3 + keyAdminAuth + "=false":      {true, false, true, false},
 		nacos3 + keyTrusted + "=127.0.0.1":    {true, true, true, true},
-		nacos3 + KeyManagementAuth + "=false": {trustsLocalhost: true},
+		nacos3 + KeyManagementAuth + "=false": {true, true, true, false},
 		nacos3 + keyAdminAuth + "=false " + keyConsoleAuth + "=false": {trustsLocalhost: true},
 	} {
 		home := t.TempDir()
@@ -41,8 +41,12 @@ func TestTakeoverKeepsTheLoginOfNacos3(t *testing.T) {
 		if got := (protection{a.Management, a.AdminAPI, a.ConsoleAPI, a.Trusted != nil}); got != want {
 			t.Errorf("%s: got %+v, want %+v", lines, got, want)
 		}
-		if want.management && (len(c.Raw.UnappliedAuth()) > 0 || !slices.ContainsFunc(plan.Lost, Change.Critical)) {
-			t.Errorf("%s: got the findings %v, and a read-only file would lose only %v", lines, c.Raw.UnappliedAuth(), plan.Lost)
+		if findings := c.Raw.UnappliedAuth(); len(findings) > 0 {
+			t.Errorf("%s: got the findings %v", lines, findings)
+		}
+		byDefault := want.management && strings.HasPrefix(lines, nacos3)
+		if slices.ContainsFunc(plan.Lost, Change.Critical) != byDefault {
+			t.Errorf("%s: a read-only file would lose %v", lines, plan.Lost)
 		}
 		if java.NeedsChanges(home) {
 			t.Errorf("%s: a rollback would keep the changes", lines)
@@ -64,6 +68,24 @@ func TestTakeoverSaysWhoMustLogIn(t *testing.T) {
 		}
 		if got := fmt.Sprint(append(plan.Problems, plan.ManagementProblems()...)); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, want %s", flag, got, want)
+		}
+	}
+}
+
+// Without the setting, this server would reject public addresses, and serve all others without a login.
+func TestTakeoverWritesWhetherJavaRequiresLogin(t *testing.T) {
+	for _, tt := range []struct{ version, flag, want string }{
+		{"1.4.8", "", "false"},
+		{"3.2.2", "", "false"},
+		{"3.3.2", "", "true"},
+		{"3.3.2", "-D" + keyAuth + "=false", "false"},
+	} {
+		plan, err := PlanTakeover(t.TempDir(), JavaCommand{Args: []string{"java", tt.flag}, Version: tt.version}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := plan.properties().Value(keyAuth); got != tt.want {
+			t.Errorf("%+v: got %q", tt, got)
 		}
 	}
 }

@@ -27,6 +27,7 @@ type Properties struct {
 	set      map[string]string
 
 	javaOptions map[string]string // see [Properties.Lookup]
+	keptOn      map[string]origin // see [Properties.keepLoginsOn]
 	read        map[string]bool   // normalized keys that have been looked up; may be nil
 	renamed     map[string]string // for a key that is read under its name of Nacos 3.3, that name
 }
@@ -130,6 +131,9 @@ func (p *Properties) Lookup(key string) (value, source string, ok bool) {
 	}
 	if v, _ := findKey(p.set, key); v != "" {
 		return v, "--set", true
+	}
+	if o, ok := p.keptOn[key]; ok {
+		return o.value, o.source, true
 	}
 	// A leftover flag must not open what the other layers close. So it comes last, unless it turns
 	// on TLS or authentication.

@@ -48,7 +48,7 @@ func PlanTakeover(home string, c JavaCommand, lasting []string) (*Takeover, erro
 	if err != nil {
 		return nil, err
 	}
-	t := &Takeover{java: readJava(home, c, false), file: file}
+	t := &Takeover{java: readJava(home, c, nil), file: file}
 	for _, key := range carriedKeys() {
 		t.carry(key)
 	}
@@ -63,19 +63,19 @@ func PlanTakeover(home string, c JavaCommand, lasting []string) (*Takeover, erro
 // NeedsChanges reports whether the Java server would have other settings after [RevertChanges], as
 // it does once it has been started without its earlier flags.
 func (c JavaCommand) NeedsChanges(home string) bool {
-	with := readJava(home, c, false)
-	without := readJava(home, c, true)
+	with := readJava(home, c, nil)
+	without := readJava(home, c, RevertChanges)
 	return slices.ContainsFunc(carriedKeys(), func(key string) bool { return !sameSetting(key, with.value(key), without.value(key)) })
 }
 
 // SourceOf names what gives the Java server of a home a setting, or returns "" if it is unset.
 func (c JavaCommand) SourceOf(home, key string) string {
-	_, from := readJava(home, c, false).lookup(key)
+	_, from := readJava(home, c, nil).lookup(key)
 	return from
 }
 
 // Setting returns the value that the Java server of a home has for a setting, or "" if it is unset.
-func (c JavaCommand) Setting(home, key string) string { return readJava(home, c, false).value(key) }
+func (c JavaCommand) Setting(home, key string) string { return readJava(home, c, nil).value(key) }
 
 // undeclaredKeys are read by rules, and have no [Key].
 var undeclaredKeys = []string{
@@ -131,6 +131,8 @@ func (t *Takeover) carry(key string) {
 			value = ContextPath
 		}
 		t.carryContextPath(cmp.Or(value, "/"), from)
+	case key == keyAuth && inFile == "": // unlike in Nacos, unset is not the same as false here
+		t.change(Change{key, map[string]string{key: cmp.Or(value, "false")}, from})
 	case brokenErr == nil && sameSetting(key, strings.TrimSpace(inFile), value):
 	case value == "":
 		t.change(Change{Key: key, Source: from})

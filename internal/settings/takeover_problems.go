@@ -82,7 +82,7 @@ func (t *Takeover) checkUnsupported() {
 func (t *Takeover) isUnsupported(s source, name string) bool {
 	g := guardOf(name)
 	switch s.name {
-	case jarSource:
+	case jarSource, DefaultSource:
 		return false
 	case mainFile: // doctor lists the others, most of which Nacos ships
 		if (g == nil && !isCritical(name)) || newSpelling(name) != "" {
@@ -188,6 +188,7 @@ func (p *Properties) overriders(key string, env environment) (variables []string
 		with := *p
 		with.env = environment{name: env[name]}
 		with.javaOptions = with.env.javaOptions()
+		with.keepLoginsOn()
 		if !sameSetting(key, p.effective(key), with.effective(key)) {
 			variables = append(variables, name)
 		}

@@ -25,7 +25,7 @@ func (in installation) plan(t *testing.T, lasting ...string) *Takeover {
 	line := "java -server -Xmx2g -Dnacos.member.list= -Dloader.path=plugins -Dnacos.home=. " + in.flags + " -jar nacos.jar " + in.afterJar +
 		" --spring.config.additional-location=file:conf/ --logging.config=logback.xml --server.max-http-header-size=524288 nacos.nacos"
 	env := strings.Fields("MODE=cluster FUNCTION_MODE=all MEMBER_LIST= EMBEDDED_STORAGE= SERVER=nacos-server " + in.env)
-	plan, err := PlanTakeover(dir, JavaCommand{strings.Fields(line), env, dir}, lasting)
+	plan, err := PlanTakeover(dir, JavaCommand{Args: strings.Fields(line), Env: env, Dir: dir}, lasting)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +85,7 @@ func TestTakeoverResolvesAsNacosDoes(t *testing.T) {
 	} {
 		plan := tt.plan(t)
 		got, _ := parseProperties(ApplyChanges(tt.file, plan.Changes))
-		if want, _ := parseProperties(tt.want); !maps.Equal(got, want) || len(plan.Problems) > 0 {
+		if want, _ := parseProperties(keyAuth + "=false\n" + tt.want); !maps.Equal(got, want) || len(plan.Problems) > 0 {
 			t.Errorf("%s: the file has %v, with the problems %v; want %v and none", name, got, plan.Problems, want)
 		}
 		tt.file = ApplyChanges(tt.file, plan.Changes)

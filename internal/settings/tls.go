@@ -1,7 +1,7 @@
 package settings
 
 import (
-	"errors"
+	"fmt"
 	"path/filepath"
 	"strings"
 
@@ -14,12 +14,30 @@ type TLS struct {
 	AllowPlain      bool // also accept plaintext connections
 	AllowLocalPlain bool // always accept plaintext from this machine, for probes and scripts
 	tlsport.Files
+
+	Origin string // the setting that names the certificate, with its source
+}
+
+// Check returns an error if TLS is enabled, and its files cannot be used.
+func (t TLS) Check() error {
+	if !t.Enabled {
+		return nil
+	}
+	if err := t.Files.Check(); err != nil {
+		return fmt.Errorf("%s asks for TLS, which cannot be provided: %w", t.Origin, err)
+	}
+	return nil
+}
+
+// origin names the first of the settings that is set, with its source.
+func (r *reader) origin(keys ...string) string {
+	key := r.firstSet(keys...)
+	_, source, _ := r.p.Lookup(key)
+	return key + " (" + source + ")"
 }
 
 // httpTLS reads Spring's server.ssl settings, which Nacos uses.
-//
-// As in Spring, a certificate alone enables TLS. Release 0.1.0-dev served plain HTTP with such
-// settings, so plain HTTP stays open then, unless client certificates are required.
+// As in Spring, a certificate alone enables TLS.
 func (r *reader) httpTLS() TLS {
 	clientAuth := strings.ToLower(r.string(keySSLClientAuth))
 	need := clientAuth != "none" && clientAuth != "want" // an invalid value must not open the port
@@ -35,31 +53,12 @@ func (r *reader) httpTLS() TLS {
 		}
 		return TLS{}
 	}
-	strict := need || r.bool(keySSL)
-	t := TLS{Enabled: true, AllowPlain: r.boolOr(keySSLPlain, !strict), AllowLocalPlain: true}
-	before := len(r.errs)
-	t.Files = r.httpFiles(clientAuth)
-	if strict {
-		if need && t.AllowPlain {
-			r.warn(keySSLPlain, "lets clients without a certificate in, over plain HTTP")
-		}
-		return t
+	t := TLS{
+		Enabled: true, AllowPlain: r.bool(keySSLPlain), AllowLocalPlain: true,
+		Files: r.httpFiles(clientAuth), Origin: r.origin(keySSLBundle, keySSLStore, keySSLCert),
 	}
-	if !t.AllowPlain {
-		return t
-	}
-	err := errors.Join(r.errs[before:]...)
-	r.errs = r.errs[:before]
-	if err == nil {
-		err = t.Check()
-	}
-	if err != nil {
-		r.warnings = append(r.warnings, "server.ssl.* cannot be applied, so this server serves ONLY PLAIN HTTP: "+err.Error())
-		return TLS{}
-	}
-	if !r.isSet(keySSLPlain) {
-		r.warnings = append(r.warnings, "HTTPS is on, but plain HTTP is still accepted from any address: "+
-			"once all clients use HTTPS, set "+keySSL+"=true to close it")
+	if need && t.AllowPlain {
+		r.warn(keySSLPlain, "lets clients without a certificate in, over plain HTTP")
 	}
 	return t
 }
@@ -144,6 +143,7 @@ func (r *reader) grpcTLS() TLS {
 		}
 		return t
 	}
+	t.Origin = r.origin(keyTLSCert)
 	t.Files = tlsport.Files{
 		Cert: r.file(keyTLSCert), Key: r.file(keyTLSKey),
 		Policy: r.tlsPolicy(keyTLSProtocols, keyTLSCiphers), NextProtos: []string{"h2"},

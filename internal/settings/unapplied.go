@@ -18,7 +18,7 @@ const ifPrepared = "once the token key, the users and the clients' credentials a
 // Unapplied is a reason why Nacos would require a login where this server does not.
 type Unapplied struct{ Found, Advice string }
 
-// UnappliedAuth returns what turns authentication on in Nacos, but not with these properties. It reads
+// UnappliedAuth returns what may turn authentication on in Nacos, but not with these properties. It reads
 // the files again, because Nacos applies a change to them at once.
 func (p *Properties) UnappliedAuth() (out []Unapplied) {
 	if p.AuthEnabled() {
@@ -26,6 +26,7 @@ func (p *Properties) UnappliedAuth() (out []Unapplied) {
 	}
 	now := *p
 	now.file, _ = readProperties(p.File(), p.fileName) // an invalid file turns nothing on
+	now.keepLoginsOn()
 	sources := p.foreignSources()
 	for _, s := range []struct{ key, off string }{
 		{keyAuth, "authentication is OFF"},

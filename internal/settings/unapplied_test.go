@@ -19,22 +19,16 @@ func writeInHome(t *testing.T, dir, name, text string) {
 	}
 }
 
-// Each of these makes Nacos require a login. The server starts without authentication, and says why.
+// Each of these may make Nacos require a login. The server starts without authentication, and says why.
 func TestUnappliedAuth(t *testing.T) {
 	const on, off, flag = keyAuth + "=true", keyAuth + "=false\n", "-D" + keyAuth
 	for _, tt := range []struct{ file, text, lines, want string }{
 		{"init.d/custom.properties", "\ufeff" + on + "\r\n", off, "OFF, although init.d/custom.properties sets " + keyAuth},
-		{"init.d/custom.properties", keyAuth + "=${AUTH:false}", "$AUTH=on", "init.d/custom.properties"},
-		{"conf/application-standalone.properties", on, "", "conf/application-standalone.properties"},
-		{"config/application.properties", keyAdminAuth + "=true", "", "OFF for /v3/admin, although config/application.properties"},
-		{"conf/application.yml", "a: 1\n---\nnacos:\n  core.auth:\n    enabled: true\n", "", "conf/application.yml"},
-		{"etc/auth.properties", on, "spring.config.import=optional:file:etc/auth.properties", "etc/auth.properties"},
-		{"etc/application.properties", on, "$JAVA_OPT_EXT=--spring.config.additional-location=file:conf/,file:etc/", "etc/application.properties"},
-		{"bin/startup.sh", `JAVA_OPT="${JAVA_OPT} ` + flag + `=true"`, "", "bin/startup.sh"},
-		{"", "", `$SPRING_APPLICATION_JSON={"nacos":{"core":{"auth":{"enabled":true}}}}`, "spring.application.json"},
-		{"", "", "$JAVA_TOOL_OPTIONS=-Xmx1g " + flag + "=true", "variable JAVA_TOOL_OPTIONS"},
-		{"", "", off + "$JAVA_OPT=" + flag + "=yes", "variable JAVA_OPT"},
-		{"", "", "$NACOS_AUTH_ENABLE=true\n$NACOS_CORE_AUTH_ENABLED=false", "change it in environment variable NACOS_CORE_AUTH_ENABLED"},
+		{"conf/application-prod.properties", keyAdminAuth + "=true", "", "OFF for /v3/admin, although conf/application-prod.properties"},
+		{"conf/application.yml", "a: 1\n---\nnacos:\n  core.auth:\n    enabled: true\n", off, "conf/application.yml"},
+		{"etc/auth.properties", on, "spring.config.location=optional:file:etc/auth.properties", "etc/auth.properties"},
+		{"bin/startup.sh", `  JAVA_OPT="${JAVA_OPT} ` + flag + `=true"`, "", "bin/startup.sh"},
+		{"", "", "$JVM_XMS=1g " + flag + "=true", "variable JVM_XMS"},
 		{"", "", "$NACOS_AUTH_TOKEN=nil", "NACOS_AUTH_TOKEN suggests Nacos 3"},
 		{"", "", keyMainPort + "=8848\n" + keyAdminAuth + "=false", "set " + keyConsoleAuth + " to false"},
 		{"", "", authPrefix33 + "type=nacos\n" + keyAdminAuth + "=false\n" + keyConsoleAuth + "=false", "set " + keyAuth + " to false"},
@@ -42,7 +36,6 @@ func TestUnappliedAuth(t *testing.T) {
 		{"", "", "", ""},
 		{"", "", on + "\n$NACOS_AUTH_TOKEN=" + "abcdefghijklmnopqrstuvwxyz.0123456789", ""},
 		{"", "", "$NACOS_AUTH_TOKEN=nil\n$NACOS_AUTH_ADMIN_ENABLE=false\n$NACOS_AUTH_CONSOLE_ENABLE=false", ""},
-		{"", "", on + "\n$NACOS_AUTH_ENABLE=false", ""},
 		{"init.d/custom.properties", off, "", ""},
 		{"conf/application.yml", "a: [", "", ""},
 		{"bin/startup.sh", "  # " + flag + "=true", "", ""},

@@ -39,7 +39,7 @@ func TestUnsupportedSettingsAreNamed(t *testing.T) {
 		nacos.remote.peer.rpc.tls.enableTls=true nacos.remote.server.rpc.tls.sslProvider=JDK nacos.remote.server.rpc.tls.mutualAuthEnable=true
 		nacos.remote.server.rpc.tls.certPrivateKeyPassword=hunter2 nacos.remote.server.rpc.tls.compatibility=false nacos.security.ignore.urls=/
 		nacos.core.auth.enable.userAgentAuthWhite=true nacos.core.auth.ldap.password=hunter2 nacos.core.auth.system.type=custom
-		nacos.core.auth.admin.enabled=true nacos.core.auth.console.enabled=true $NACOS_AUTH_ADMIN_ENABLE=true nacos.console.port=8080
+		nacos.console.port=8080
 		nacos.deployment.type=console nacos.core.api.compatibility.admin.enabled=false nacos.server.grpc.port.offset=1 nacos.core.member.meta.site=a`) {
 		name, _, _ := strings.Cut(strings.TrimPrefix(line, "$"), "=")
 		c, err := loadLines(t, dir, line)
@@ -116,16 +116,16 @@ func TestHTTPS(t *testing.T) {
 		trust  = "server.ssl.trust-certificate=conf/ca.pem\n"
 	)
 	for _, tt := range []struct{ lines, want, message string }{
-		{pem, "both", "plain HTTP is still accepted"},
-		{pem + "nactor.ssl.plain=false", "tls", ""},
+		{pem, "tls", ""},
+		{pem + "nactor.ssl.plain=true", "both", ""},
 		{pem + "server.ssl.enabled=false", "plain", ""},
 		{on, "tls", ""},
 		{pem + "$server_ssl_enabled=true", "tls", ""},
 		{pem + "$JAVA_OPT=-Xmx1g -Dserver.ssl.enabled=true", "tls", "JAVA_OPT"},
 		{on + "$JAVA_OPT=-Dserver.ssl.enabled=false", "tls", "JAVA_OPT"},
 		{on + `$JAVA_OPT=-Dserver.ssl.enabled="off"`, "tls", "JAVA_OPT"},
-		{"server.ssl.key-store=classpath:gone.p12", "plain", "ONLY PLAIN HTTP"},
-		{"server.ssl.bundle=gone", "plain", "spring.ssl.bundle.pem.gone.keystore.certificate"},
+		{"server.ssl.key-store=classpath:gone.p12\nnactor.ssl.plain=true", "error", "server.ssl.key-store (conf/application.properties) asks for TLS"},
+		{"server.ssl.bundle=gone", "error", "spring.ssl.bundle.pem.gone.keystore.certificate"},
 		{bundle + "server.ssl.enabled=true", "tls", ""},
 		{bundle + "server.ssl.client-auth=need\nspring.ssl.bundle.pem.web.truststore.certificate=conf/ca.pem", "mutual", ""},
 		{pem + trust + "$SERVER_SSL_CLIENTAUTH=NEED", "mutual", ""},
@@ -139,6 +139,8 @@ func TestHTTPS(t *testing.T) {
 	} {
 		got, message := "error", ""
 		if c, err := loadLines(t, dir, tt.lines); err != nil {
+			message = err.Error()
+		} else if err := c.HTTP.Check(); err != nil {
 			message = err.Error()
 		} else {
 			h := c.HTTP

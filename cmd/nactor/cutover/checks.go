@@ -44,6 +44,7 @@ func checkMethod(ctx context.Context, m *machine.Machine) error {
 	java := nacosclient.New(cfg.Self().String(), nacosclient.Options{ContextPath: cfg.ContextPath, Timeout: exchangeTimeout})
 	defer java.Close()
 	state, _ := java.State(ctx) // likewise
+	m.SetJavaVersion(state.Version)
 	return checkCopyable(state.Version)
 }
 

@@ -59,7 +59,6 @@ type serverState struct {
 	AuthEnabled string `json:"auth_enabled"`
 	NeedsAdmin  string `json:"auth_admin_request"`
 	LoginPage   string `json:"login_page_enabled"` // management is protected
-	OnlyV3      string `json:"only_v3_protected"`
 
 	// These are empty for Nacos and for releases before 0.2.0.
 	TokenValid      string `json:"token_valid"`

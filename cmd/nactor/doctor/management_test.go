@@ -8,7 +8,6 @@ import (
 
 func TestManagement(t *testing.T) {
 	open := serverState{AuthEnabled: "false", LoginPage: "false"}
-	onlyV3 := serverState{AuthEnabled: "false", LoginPage: "false", OnlyV3: "true"}
 	protected := serverState{AuthEnabled: "false", LoginPage: "true"}
 	for _, tt := range []struct {
 		a, b serverState
@@ -17,8 +16,7 @@ func TestManagement(t *testing.T) {
 		{open, open, "[]"},
 		{protected, protected, "[]"},
 		{open, serverState{AuthEnabled: "true", LoginPage: "true"}, "[]"}, // another check names that
-		{protected, onlyV3, "b:8848"},
-		{onlyV3, onlyV3, "protect-management=true"},
+		{protected, open, "b:8848"},
 	} {
 		all := []member{{address: "a:8848", listed: true, serverState: tt.a}, {address: "b:8848", listed: true, serverState: tt.b}}
 		if got := fmt.Sprint(checkManagement(all)); !strings.Contains(got, tt.want) {

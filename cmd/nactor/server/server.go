@@ -3,6 +3,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -70,17 +71,15 @@ belongs to another cluster. A healthy member keeps its data, so the flag can sta
   # Use another home directory and port
   nactor server -m standalone --home /srv/nacos --set server.port=8858
 
-  # Run this on three machines to start a cluster; they share a key from nactor secret
-  nactor server -m cluster -p embedded --set nactor.cluster.key="$KEY" \
-    --join 10.0.0.1:8848 --bootstrap-expect 3
+  # Run this on three machines to start a cluster. They share a key from nactor secret,
+  # in the variable NACTOR_CLUSTER_KEY or in conf/application.properties
+  nactor server -m cluster -p embedded --join 10.0.0.1:8848 --bootstrap-expect 3
 
   # Or give each of them the member list, as in Nacos
-  nactor server -m cluster -p embedded --set nactor.cluster.key="$KEY" \
-    -c 10.0.0.1:8848,10.0.0.2:8848,10.0.0.3:8848
+  nactor server -m cluster -p embedded -c 10.0.0.1:8848,10.0.0.2:8848,10.0.0.3:8848
 
   # Add a node to a running cluster
-  nactor server -m cluster -p embedded --set nactor.cluster.key="$KEY" \
-    --join 10.0.0.1:8848`,
+  nactor server -m cluster -p embedded --join 10.0.0.1:8848`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			o.Clustered = hasClusterFlags(cmd.Flags(), o)
@@ -149,7 +148,7 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 	o.KeepEmbedded = node.KeepEmbedded
 	cfg, err := settings.Load(o)
 	if err == nil {
-		err = CheckRequired(cfg)
+		err = cmp.Or(CheckRequired(cfg), cfg.HTTP.Check(), cfg.GRPC.Check())
 	}
 	if err != nil {
 		return exit.With(exit.Usage, err)

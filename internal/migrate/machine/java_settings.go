@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -36,7 +37,9 @@ func ResolveSettings(home string, java *Process, hasStore bool) (*JavaSettings, 
 	if java.Unit != "" || java.Partial { // this shell's variables cannot be compared with unknown ones
 		lasting = java.Command.Env
 	}
-	t, err := settings.PlanTakeover(home, java.Command.Java(), lasting)
+	command := java.Command.Java()
+	command.Version = cmp.Or(java.Version, java.Command.jarVersion())
+	t, err := settings.PlanTakeover(home, command, lasting)
 	if err != nil {
 		return nil, err
 	}
@@ -45,7 +48,7 @@ func ResolveSettings(home string, java *Process, hasStore bool) (*JavaSettings, 
 		s.unwritable = CheckSettingsWritable(home)
 	}
 	if s.unwritable != nil && runsWithoutUnit { // a restart has the container's variables, but not this shell's
-		restarted, err := settings.PlanTakeover(home, java.Command.Java(), java.InitEnv)
+		restarted, err := settings.PlanTakeover(home, command, java.InitEnv)
 		if err != nil {
 			return nil, err
 		}
@@ -108,6 +111,13 @@ func (m *Machine) ResolveSettings() (err error) {
 	return invalidSettings(err)
 }
 
+// SetJavaVersion resolves the settings again for the version that the running Java node reports,
+// because its defaults depend on the version.
+func (m *Machine) SetJavaVersion(version string) {
+	m.JavaProc.Version = version
+	m.settingsErr = m.ResolveSettings()
+}
+
 // CheckJavaSettings prints the findings, and returns an error if one of them stops the replacement.
 func (m *Machine) CheckJavaSettings(force bool) error {
 	if m.javaSettings == nil {
@@ -135,7 +145,7 @@ func (m *Machine) CheckEdits() error {
 	}
 	var edited []string
 	for _, change := range t.Changes {
-		readByJava := change.Source != "" && change.Key != settings.KeyManagementAuth
+		readByJava := change.Source != "" && change.Source != settings.DefaultSource
 		if readByJava && (change.Critical() || change.Secret()) {
 			edited = append(edited, change.Key+" (from "+change.Source+")")
 		}

@@ -23,7 +23,8 @@ type Process struct {
 	Unit    string // the systemd service that it runs in, which need not be its own
 	Sibling int    // another Java process of the same home, or 0
 	Command Command
-	Partial bool // its environment or working directory could not be read
+	Version string // of Nacos, once the node has reported it
+	Partial bool   // its environment or working directory could not be read
 	// InitEnv is the environment of process 1, if it is readable. In a container, every start has it.
 	InitEnv []string
 }

@@ -240,7 +240,9 @@ func runProcedure(
 
 // ReplaceEnv is what the procedures get on a real machine.
 var ReplaceEnv = &machine.Env{
-	CheckSettings: func(cfg *settings.Config) error { return cmp.Or(server.CheckRequired(cfg), node.CheckKey(cfg)) },
+	CheckSettings: func(cfg *settings.Config) error {
+		return cmp.Or(server.CheckRequired(cfg), node.CheckKey(cfg), cfg.HTTP.Check(), cfg.GRPC.Check())
+	},
 	CanJoin: func(ctx context.Context, cfg *settings.Config, nodes []string) error {
 		if err := node.CheckDataDir(cfg); err != nil {
 			return err

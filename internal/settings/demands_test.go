@@ -1,0 +1,87 @@
+package settings
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestUnprotectedServerDoesNotStart(t *testing.T) {
+	const (
+		on, off, flag = keyAuth + "=true", keyAuth + "=false\n", "-D" + keyAuth + "=true"
+		yml, ymlOn    = "conf/application.yml", "nacos:\n  core.auth:\n    enabled: true\n"
+		https         = keySSLStore + "=a.p12\n"
+		grpc          = keyTLS + "=true\n" + keyTLSCert + "=a\n" + keyTLSKey + "=b\n"
+	)
+	for _, tt := range []struct{ file, text, lines, key, source string }{
+		{yml, "\ufeffa: 1\r\n---\r\n" + ymlOn, "", keyAuth, yml},
+		{yml, ymlOn, "$NACOS_CORE_AUTH_ENABLED=false", keyAuth, yml},
+		{yml, ymlOn, "$JAVA_OPT=-D" + keyAuth + "=false", keyAuth, yml},
+		{"init.d/custom.properties", keyAuth + "=${AUTH:false}", "$AUTH=on", keyAuth, "init.d/custom.properties"},
+		{"conf/application-standalone.properties", on, "", keyAuth, "conf/application-standalone.properties"},
+		{"conf/application-prod.yaml", ymlOn, "spring.profiles.active=prod", keyAuth, "conf/application-prod.yaml"},
+		{"config/application.properties", keyAdminAuth + "=true", "", keyAdminAuth, "config/application.properties"},
+		{"conf/auth.properties", on, "spring.config.import=optional:auth.properties", keyAuth, "conf/auth.properties"},
+		{"etc/application.properties", on, "$JAVA_OPT_EXT=--spring.config.additional-location=file:etc/", keyAuth, "etc/application.properties"},
+		{startupScript, `JAVA_OPT="${JAVA_OPT} ` + flag + `"`, off, keyAuth, startupScript},
+		{"", "", `$SPRING_APPLICATION_JSON={"nacos":{"core":{"auth":{"enabled":true}}}}`, keyAuth, inlineSource},
+		{"", "", off + "$JAVA_TOOL_OPTIONS=-Xmx1g " + flag, keyAuth, "environment variable JAVA_TOOL_OPTIONS"},
+		{yml, "server.ssl.enabled: true", "", keySSL, yml},
+		{yml, "server:\n  ssl:\n    keyStore: a.p12", "", keySSLStore, yml},
+		{yml, "server.ssl.client-auth: need", https, keySSLClientAuth, yml},
+		{yml, keyTLS + ": true", "", keyTLS, yml},
+		{yml, keyTLSMutual + ": true", grpc, keyTLSMutual, yml},
+		{yml, keyTLSPlain + ": false", grpc, keyTLSPlain, yml},
+
+		// Nacos would not apply these, or only might.
+		{file: yml, text: ymlOn, lines: off},
+		{file: yml, text: "server.ssl:\n  enabled: false\n  key-store: a.p12"},
+		{file: yml, text: "server.ssl.key-store: a.p12", lines: "$SERVER_SSL_ENABLED=false"},
+		{file: "conf/application-prod.yaml", text: ymlOn},
+		{file: "conf/application.properties.txt", text: on},
+		{file: startupScript, text: "# " + flag + "\nif secure; then\n  " + flag + "\nfi"},
+		{lines: keyMainPort + "=8848\n" + authPrefix33 + "type=nacos"},
+	} {
+		dir := home(t, nil)
+		if tt.file != "" {
+			writeInHome(t, dir, tt.file, tt.text)
+		}
+		_, err := loadLines(t, dir, tt.lines)
+		got := fmt.Sprint(err)
+		named := strings.HasPrefix(got, tt.key+": ") && strings.Contains(got, "("+tt.source+")")
+		if (tt.key == "" && err != nil) || (tt.key != "" && !named) {
+			t.Errorf("%+v: got %v", tt, err)
+		}
+	}
+}
+
+func TestVariableNeverTurnsLoginOff(t *testing.T) {
+	const key = keyTokenSecret + "=abcdefghijklmnopqrstuvwxyz.0123456789\n"
+	type protection struct{ required, management, protected bool }
+	for lines, want := range map[string]protection{
+		"":                         {protected: true},
+		keyAuth + "=${UNSET:}":     {protected: true},
+		keyAuth + "=false":         {},
+		"$NACOS_AUTH_ENABLE=false": {},
+		keyAuth + "=false\n$NACOS_AUTH_ENABLE=true":                      {required: true},
+		keyAuth + "=true\n$NACOS_AUTH_ENABLE=false":                      {required: true},
+		keyAuth + "=true\n$NACTOR_NACOS_CORE_AUTH_ENABLED=false":         {required: true},
+		"$NACOS_AUTH_ENABLE=true\n$NACOS_CORE_AUTH_ENABLED=false":        {required: true},
+		keyAuth + "=${NACOS_AUTH_ENABLE:true}\n$NACOS_AUTH_ENABLE=false": {},
+		keyAdminAuth + "=true\n$NACOS_AUTH_ADMIN_ENABLE=false":           {management: true, protected: true},
+		keyAuth + "=false\n$NACOS_AUTH_CONSOLE_ENABLE=true":              {management: true},
+		KeyManagementAuth + "=true\n$NACTOR_AUTH_PROTECT_MANAGEMENT=no":  {management: true, protected: true},
+	} {
+		c, err := loadLines(t, home(t, nil), key+lines)
+		if err != nil {
+			t.Fatalf("%q: %v", lines, err)
+		}
+		if got := (protection{c.Access.Required, c.Access.Management, c.Access.Protected}); got != want {
+			t.Errorf("%q: got %+v, want %+v", lines, got, want)
+		}
+	}
+	c, _ := loadLines(t, home(t, nil), key+keyAuth+"=true\n$NACOS_AUTH_ENABLE=false")
+	if got := fmt.Sprint(c.Warnings); !strings.Contains(got, "NACOS_AUTH_ENABLE is ignored") {
+		t.Errorf("the variable is not named in %s", got)
+	}
+}
