@@ -52,8 +52,8 @@ demo: target/nactor ## watch three local nodes upgrade from 1.x to 2.0 and back,
 	@exec target/nactor demo
 
 .PHONY: run
-run: target/nactor ## build and run a standalone server on port 8848, with this directory as its home
-	@exec target/nactor server -m standalone --home "$(CURDIR)"
+run: target/nactor ## build and run a standalone server on 127.0.0.1:8848, with this directory as its home
+	@exec target/nactor server -m standalone --home "$(CURDIR)" --set server.address=127.0.0.1
 
 .PHONY: build
 build: ## build target/nactor and target/nactor-bench

@@ -1,4 +1,4 @@
-# A three-node cluster on one machine, for evaluation:
+# A three-node cluster on one machine, for evaluation. It has no authentication, so only this machine can reach it:
 #
 #   export NACTOR_CLUSTER_KEY=$(openssl rand -hex 32)
 #   docker compose -f deploy/compose.yaml up --build
@@ -21,17 +21,17 @@ services:
       context: ..
       dockerfile: deploy/Containerfile
     hostname: nactor1
-    ports: ["8848:8848", "9848:9848"]
+    ports: ["127.0.0.1:8848:8848", "127.0.0.1:9848:9848"]
     volumes: ["data1:/home/nacos/data"]
   nactor2:
     <<: *node
     hostname: nactor2
-    ports: ["8858:8848", "9858:9848"]
+    ports: ["127.0.0.1:8858:8848", "127.0.0.1:9858:9848"]
     volumes: ["data2:/home/nacos/data"]
   nactor3:
     <<: *node
     hostname: nactor3
-    ports: ["8868:8848", "9868:9848"]
+    ports: ["127.0.0.1:8868:8848", "127.0.0.1:9868:9848"]
     volumes: ["data3:/home/nacos/data"]
 volumes:
   data1:

@@ -6,10 +6,6 @@ import (
 	"crypto/subtle"
 	"errors"
 	"iter"
-	"net"
-	"net/netip"
-	"slices"
-	"strings"
 
 	"github.com/valyala/fasthttp"
 
@@ -112,8 +108,8 @@ func (r *request) authorize() error {
 			return nil
 		}
 	}
-	if caller, ok := control.Trusted(r.remoteIP()); ok && r.direct() {
-		r.caller = caller
+	if r.trusted() {
+		r.caller = access.TrustedCaller()
 		return nil
 	}
 	cred := r.credentials()
@@ -143,8 +139,8 @@ func (r *request) authorize() error {
 // Only a token counts, because a failed login here would not be audited.
 func (r *request) authenticateOptionally() {
 	control := r.s.cfg.Access
-	if caller, ok := control.Trusted(r.remoteIP()); ok && r.direct() {
-		r.caller = caller
+	if r.trusted() {
+		r.caller = access.TrustedCaller()
 	} else if cred := r.credentials(); len(cred.Token) > 0 && r.staleAccounts() == nil {
 		if caller, err := control.Authenticate(context.Background(), cred); err == nil {
 			r.caller = caller
@@ -256,83 +252,6 @@ func (r *request) credentials() access.Credentials {
 		c.User, c.Password = string(header.Peek("username")), string(header.Peek("password"))
 	}
 	return c
-}
-
-// HealthCheckHeader marks the server's own health check requests, so that they are not trusted as
-// local: anyone can register an instance at this server's address and choose the path to probe.
-const HealthCheckHeader = "Nactor-Health-Check"
-
-// proxyHeaders mark a request that is sent on someone else's behalf.
-var proxyHeaders = []string{"X-Forwarded-For", "X-Forwarded-Host", "X-Real-Ip", "Forwarded", "Via", HealthCheckHeader}
-
-// proxied reports whether the request is sent on someone else's behalf.
-func (r *request) proxied() bool {
-	return slices.ContainsFunc(proxyHeaders, func(h string) bool { return len(r.Request.Header.Peek(h)) > 0 })
-}
-
-// direct reports whether the request really originates at the peer address.
-func (r *request) direct() bool { return !r.fromUnknownPage() && !r.proxied() && r.hostTrusted() }
-
-// fromUnknownPage reports whether a browser may have sent the request for another site. Browsers send
-// Sec-Fetch-Site only to localhost or over TLS. Without it, the request may come from an image whose
-// URL is a command.
-func (r *request) fromUnknownPage() bool {
-	return bytes.HasPrefix(r.UserAgent(), []byte("Mozilla/")) && !r.sameOrigin()
-}
-
-// hostTrusted prevents DNS rebinding: another site could point its name at this server and send
-// requests through a trusted user's browser.
-func (r *request) hostTrusted() bool {
-	host := r.hostName()
-	_, err := netip.ParseAddr(strings.Trim(host, "[]"))
-	listed := func(name string) bool { return strings.EqualFold(name, host) }
-	return err == nil || host == "localhost" || slices.ContainsFunc(r.s.cfg.TrustedHosts, listed)
-}
-
-// hostName returns the Host header without its port.
-func (r *request) hostName() string {
-	host := string(r.Host())
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		return name
-	}
-	return host
-}
-
-// mayMutate reports whether a request may change state.
-func mayMutate(r *request, rt *route) bool {
-	if r.op.access == unsupported {
-		return false
-	}
-	read := rt.method == fasthttp.MethodGet || rt.method == ""
-	return !read || r.op.access == admin || len(r.raw("reset")) > 0
-}
-
-// crossSite reports whether a browser sent the request for a page of another site. Browsers
-// indicate that in Sec-Fetch-Site, older ones in Origin. Other clients send neither.
-func (r *request) crossSite() bool {
-	if len(r.header(fetchSite)) > 0 {
-		return !r.sameOrigin()
-	}
-	origin := r.header(fasthttp.HeaderOrigin)
-	if len(origin) == 0 {
-		return false
-	}
-	_, host, _ := strings.Cut(string(origin), "://")
-	return !strings.EqualFold(host, string(r.Host())) && !r.fromConsole()
-}
-
-const fetchSite = "Sec-Fetch-Site"
-
-// pageHeader is sent by this server's own pages, because behind a proxy the Host may differ from
-// the Origin. Another site cannot send it: that needs a CORS preflight, which this server does not
-// allow.
-const pageHeader = "Nactor-Page"
-
-// sameOrigin reports whether the browser says that the request comes from a page of this server or
-// directly from the user.
-func (r *request) sameOrigin() bool {
-	site := string(r.header(fetchSite))
-	return site == "same-origin" || site == "none"
 }
 
 // deny responds with 403 as Nacos's auth filter does, records the denial, and returns false.

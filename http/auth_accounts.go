@@ -151,7 +151,7 @@ func (r *request) refuseFirstAdmin() error {
 		return r.respondCode(fasthttp.StatusConflict, auth.ErrHasAdmin.Error(), nil)
 	}
 	const why = "the first administrator is not created on request: start the server with nactor.auth.admin-password, " +
-		"or add the parameter 'code' from this node's nacos.log or data/first-admin.code"
+		"or add the parameter 'code' from this node's data/first-admin.code"
 	r.logRefusal(why)
 	return withCode(codeMissingParameter, errdefs.Invalid(why))
 }

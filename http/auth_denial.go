@@ -21,23 +21,22 @@ func (r *request) explainDenial(err error) string {
 		return text
 	}
 	text = asSentence(text)
-	switch {
-	case !r.authRequired():
-	case r.s.cfg.Access.ProtectsManagement():
-		return text + " This API needs a login because nactor.auth.protect-management is true."
-	case r.api.group == adminGroup:
-		text += " This API needs a login because nacos.core.auth.admin.enabled is true."
-	default:
-		text += " This API needs a login because nacos.core.auth.console.enabled is true."
+	if r.authRequired() {
+		return text + " This API needs a login because nactor.auth.protect-management, nacos.core.auth.admin.enabled " +
+			"or nacos.core.auth.console.enabled is true."
 	}
 	if r.proxied() || r.fromUnknownPage() {
 		return text + " nactor.auth.trusted-networks waives the login only for direct requests, not for this proxy or browser"
 	}
 	var steps []string
 	caution := ""
-	if _, trusted := r.s.cfg.Access.Trusted(r.remoteIP()); !trusted {
+	switch {
+	case !r.s.cfg.Access.Trusts(r.remoteIP()):
 		caution = ". That trusts all who share the address, as behind NAT. Keep the other entries of the list, by default 127.0.0.1,::1"
 		steps = append(steps, r.remoteIP().String()+" to nactor.auth.trusted-networks")
+	case !r.s.cfg.TrustAllUsers && !r.fromServerUser():
+		return text + " On this machine, only root and the server's user need no login: use sudo. To trust all its users, " +
+			"and so the clients of a local proxy, set nactor.auth.trusted-networks=" + r.remoteIP().String()
 	}
 	if !r.hostTrusted() {
 		steps = append(steps, errdefs.Excerpt(r.hostName())+" to nactor.auth.trusted-hosts")

@@ -25,7 +25,7 @@ func TestDenialNamesSettings(t *testing.T) {
 		{false, users, "accessToken: " + auth.AnonymousToken, "administrator required"},
 		{false, users, "accessToken: " + token(accesstest.Plain), "authorization failed! To allow"},
 		{false, users, "accessToken: null", "token invalid! To allow"},
-		{false, "/v3/admin/ns/service/list", "accessToken: " + auth.AnonymousToken, "nacos.core.auth.admin.enabled is true"},
+		{false, "/v3/admin/ns/service/list", "accessToken: " + auth.AnonymousToken, "nacos.core.auth.admin.enabled or"},
 		{true, users, "X-Forwarded-For: 10.0.0.9", "only for direct requests"},
 		{true, users, "Host: registry", "login, add registry to nactor.auth.trusted-hosts"},
 		{true, users, "Host: nacos:8848", ""},

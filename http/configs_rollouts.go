@@ -107,11 +107,10 @@ func (r *request) account() rollout.Account {
 
 // rolloutRequest reads the parameters that starting, proposing and approving share.
 func (r *request) rolloutRequest() rollout.Request {
-	_, trusted := r.s.cfg.Access.Trusted(r.remoteIP())
 	return rollout.Request{
 		Key: r.configKey(), BaseMD5: r.stringOr("baseMd5", ""), Comment: r.optionalText("comment"),
 		Force: r.springBool("force", false),
-		By:    r.account(), Admin: r.identify().Admin() || trusted && r.direct(), MayRead: r.canRead,
+		By:    r.account(), Admin: r.isAdmin(), MayRead: r.canRead,
 	}
 }
 

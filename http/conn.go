@@ -25,6 +25,8 @@ type clientConn struct {
 	holding  *admission.Holding
 	listened int // the most configs in one of its long polls
 
+	sameUser *bool // caches [request.fromServerUser]
+
 	idle, retired atomic.Bool // see [clientConn.retire]
 
 	// origin is the context of the last write. Heartbeats share it, which saves them an allocation.

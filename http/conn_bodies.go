@@ -120,7 +120,7 @@ func (r *request) checkTokenEarly() bool {
 	if r.api, r.op = rt.api, &rt.operation; !r.authRequired() {
 		return true
 	}
-	if _, ok := r.s.cfg.Access.Trusted(r.remoteIP()); ok && r.direct() {
+	if r.trusted() {
 		return true
 	}
 	cred := r.credentials()

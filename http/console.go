@@ -107,15 +107,13 @@ func (r *request) serverState() error {
 	if checks { // Nactor only: spares nactor doctor requests that would be denied
 		caller, err := control.Authenticate(context.Background(), access.Credentials{Token: r.credentials().Token})
 		password, key := "unknown", "unknown" // others would learn this without leaving an audit entry
-		trusted := err == nil && caller.Admin() || r.remoteIP().IsLoopback() && r.direct()
+		hasAdminToken := err == nil && caller.Admin()
+		trusted := hasAdminToken || r.trusted() || (r.remoteIP().IsLoopback() && r.direct() && r.fromServerUser())
 		if trusted {
 			password, key = strconv.FormatBool(control.HasDefaultPassword()), strconv.FormatBool(control.AcceptsDefaultKey())
 		}
 		b = fmt.Appendf(b, `,"token_valid":"%t","default_password":%q,"default_token_key":%q`, err == nil, password, key)
 		b = appendOverloads(b, r.s.cfg.Admission.Status().Episodes, trusted)
-		if !login && (r.s.cfg.AdminAPIAuth || r.s.cfg.ConsoleAPIAuth) {
-			b = append(b, `,"only_v3_protected":"true"`...)
-		}
 		if trusted || !login {
 			b = appendWebhookWarnings(b, r.s.cfg.Webhooks.Warnings())
 		}

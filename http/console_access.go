@@ -31,10 +31,7 @@ func (r *request) identify() access.Caller {
 }
 
 // isAdmin reports whether the caller is an administrator, on a route that does not require one.
-func (r *request) isAdmin() bool {
-	_, trusted := r.s.cfg.Access.Trusted(r.remoteIP())
-	return r.identify().Admin() || trusted && r.direct()
-}
+func (r *request) isAdmin() bool { return r.identify().Admin() || r.trusted() }
 
 // permissions returns the caller's permissions on services and configs.
 func (r *request) permissions() []auth.Permission {

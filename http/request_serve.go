@@ -45,6 +45,10 @@ func (r *request) serve(rt *endpoint) {
 	if !r.wellFormed() {
 		return
 	}
+	if err := r.checkOrigin(); err != nil {
+		r.springError(fasthttp.StatusForbidden, err.Error())
+		return
+	}
 	if r.hiddenByJava() {
 		r.springError(fasthttp.StatusNotFound, "Java nodes lead this cluster, and they lack the v3 API: use /nacos/v1")
 		return

@@ -31,6 +31,9 @@ func complete(c Config) Config {
 		}
 		return views
 	}
+	if c.SameUser == nil {
+		c.SameUser = func(_, _ netip.AddrPort) bool { return true }
+	}
 	if c.Version == "" {
 		c.Version = "2.0.3"
 	}

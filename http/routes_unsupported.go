@@ -93,7 +93,7 @@ func (r *request) rejectPeer() error {
 // rejectUnlisted is like rejectPeer, on a node of a cluster. It also logs the address, because Java
 // shows the response to nobody.
 func (r *request) rejectUnlisted() error {
-	why := "this is a Nacos server-to-server request, and " + r.remoteIP().String() + " is not the address of a Java node in the member list. " +
+	why := "this is a Nacos server-to-server request, and " + r.remoteIP().String() + " is not the address of a Java node in the member list (conf/cluster.conf or nacos.member.list). " +
 		"If it is another address of one, and double write is still on, " +
 		"make that machine send from its listed address: ip route replace ROUTE src ADDRESS, and no NAT"
 	r.logRefusal(why)

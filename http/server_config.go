@@ -110,12 +110,16 @@ type Config struct {
 
 	ConsoleProbesOnly bool // the console port serves nothing but health probes
 
-	// These require authentication on /v3/admin and /v3/console, even if Access does not.
+	// These require a login on /v3/admin and /v3/console while only management is protected.
 	AdminAPIAuth, ConsoleAPIAuth bool
 	// These leave the operations with [sdkAdmin] and [sdkConsole] open while only management is protected.
 	OpenSDKAdmin, OpenSDKConsole bool
 	// TrustedHosts are the names, beside localhost, under which trusted addresses may call this server.
 	TrustedHosts []string
+	// TrustAllUsers trusts every caller from a trusted address. Otherwise SameUser must report that the
+	// peer runs as root or as the server's user.
+	TrustAllUsers bool
+	SameUser      func(local, peer netip.AddrPort) bool
 	// CompressLists sends large instance lists with gzip to clients that ask for it.
 	CompressLists bool
 

@@ -338,7 +338,7 @@ check_unused() {
 }
 
 install() {
-    local env flags=() secured key zone external=''
+    local env flags=(--set auth.allowPublic=true) secured key zone external=''
     [[ $phase =~ ^(installed|returned)?$ ]] || die "the switch has begun, so change Nactor with helm upgrade"
     [ -n "$phase" ] || check_unused
     check_nacos

@@ -16,7 +16,7 @@ import (
 func (c *client) authorize(ctx context.Context, action auth.Action, kind string, r *request) error {
 	control := c.server.cfg.Access
 	if !control.Required() {
-		return nil
+		return control.CheckPeer(c.transport.remote.Addr())
 	}
 	cred := access.Credentials{From: c.transport.remote.Addr()}
 	if token, ok := strings.CutPrefix(r.header("Authorization"), "Bearer "); ok {

@@ -2,6 +2,8 @@ package grpc
 
 import (
 	"encoding/json"
+	"log/slog"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -274,4 +276,19 @@ func TestNewLoginAfterRevocationResets(t *testing.T) {
 		t.Fatal(err)
 	}
 	query(login.Token, true, true)
+}
+
+// The connection is accepted, so that the SDK shows the reason in the error of its request.
+func TestProtectedMode(t *testing.T) {
+	control, _ := accesstest.Control(t, func(c *access.Config) {
+		c.Required = false
+		c.Protected = &access.ProtectedMode{Logger: slog.New(slog.DiscardHandler), OwnNetworks: func() []netip.Prefix { return nil }}
+	})
+	r := newRig(t, func(c *Config) { c.Access = control })
+	for address, rejected := range map[string]bool{"203.0.113.2:40000": true, "10.0.0.9:40000": false} {
+		c := &client{server: r.server, transport: &transport{remote: netip.MustParseAddrPort(address)}}
+		if err := c.authorize(t.Context(), auth.Read, typeConfigQuery, &request{}); (err != nil) != rejected {
+			t.Errorf("%s: got %v", address, err)
+		}
+	}
 }

@@ -165,18 +165,34 @@ func (v *View) CheckSwitches(sw *naming.Switches) *naming.Switches {
 }
 
 // Listed reports whether an IP address belongs to a listed node that may be a Java node. All
-// loopback addresses count as one machine. Once double write is closed, no Java node can be a member.
+// loopback addresses count as one machine.
 func (v *View) Listed(a netip.Addr) bool {
-	if !v.hasObserver() || v.Decision().Closed() {
+	sameMachine := func(host netip.Addr) bool { return host == a || (host.IsLoopback() && a.IsLoopback()) }
+	return v.mayHaveJava() && slices.ContainsFunc(v.MemberIPs(), sameMachine)
+}
+
+// mayHaveJava reports whether the cluster has or has had Java nodes, and can still have them. A member
+// that is down is no sign of Java. Until the first probe, a node goes by the data in its home.
+func (v *View) mayHaveJava() bool {
+	switch {
+	case v.Decision().Closed():
 		return false
+	case v.Existed():
+		return true
+	case v.Observed.Peers() == nil:
+		return v.HadJava()
 	}
-	sameMachine := func(host netip.Addr) bool { return host == a || host.IsLoopback() && a.IsLoopback() }
-	for _, addresses := range *v.hosts.Load() {
-		if slices.ContainsFunc(addresses, sameMachine) {
-			return true
+	return len(v.JavaNodes()) > 0
+}
+
+// MemberIPs returns the resolved addresses of the member list.
+func (v *View) MemberIPs() (all []netip.Addr) {
+	if hosts := v.hosts.Load(); hosts != nil {
+		for _, addresses := range *hosts {
+			all = append(all, addresses...)
 		}
 	}
-	return false
+	return all
 }
 
 // WitnessFor returns the handler for the connections of a Java node at an address to the raft port,

@@ -1,6 +1,7 @@
 package mixed
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 
@@ -53,5 +54,34 @@ func TestMayReturn(t *testing.T) {
 	decision.DoubleWrite = false
 	if v.MayReturn() {
 		t.Error("true after double write is closed")
+	}
+}
+
+func TestRoutesForJavaNeedJava(t *testing.T) {
+	member := netip.MustParseAddr("10.0.0.2")
+	for _, tt := range []struct {
+		name         string
+		peers        []Peer
+		lead         Lead
+		homeHadJava  bool
+		wantIsListed bool
+	}{
+		{name: "before the first probe"},
+		{name: "all members run Nactor", peers: []Peer{}},
+		{name: "a member is down", peers: []Peer{{Kind: Down}}},
+		{name: "a member does not respond", peers: []Peer{{Kind: Unresponsive}}},
+		{name: "a Java node runs", peers: []Peer{{Kind: Java}}, wantIsListed: true},
+		{name: "Java nodes have run", peers: []Peer{}, lead: Lead{Version: 1}, wantIsListed: true},
+		{name: "it has just replaced a Java node", homeHadJava: true, wantIsListed: true},
+	} {
+		v := &View{Decision: switchover.Initial, HadJava: func() bool { return tt.homeHadJava }}
+		v.hosts.Store(&map[string][]netip.Addr{"b": {member}})
+		v.Observed.UpdateLead(tt.lead)
+		if tt.peers != nil {
+			v.Observed.SetPeers(tt.peers)
+		}
+		if got := v.Listed(member); got != tt.wantIsListed {
+			t.Errorf("%s: got %t", tt.name, got)
+		}
 	}
 }

@@ -116,6 +116,14 @@ func TestAuthenticationAndTLS(t *testing.T) {
 	}
 }
 
+func TestAllowPublic(t *testing.T) {
+	for _, allow := range []bool{false, true} {
+		if cfg, _ := load(t, fmt.Sprint("auth.allowPublic=", allow)); cfg.Access.Protected == allow {
+			t.Errorf("with allowPublic=%t, protected mode is %t", allow, cfg.Access.Protected)
+		}
+	}
+}
+
 func TestServiceMonitor(t *testing.T) {
 	all := render(t, "nactor", "serviceMonitor.enabled=true,serviceMonitor.labels.release=prometheus,tls.existingSecret=cert")
 	monitor := all["ServiceMonitor nactor"]

@@ -36,7 +36,9 @@ guest systemctl enable --quiet --now nactor
 guest nactor ready --timeout 3m
 guest nactor doctor >"$work/doctor.out"
 grep -q 'all settings are valid' "$work/doctor.out"
-guest setpriv --reuid nobody --regid nogroup --clear-groups sh -c 'nactor ready && nactor doctor && nactor user create ann --password battery-staple' >"$work/doctor.out"
+guest setpriv --reuid nobody --regid nogroup --clear-groups sh -c 'nactor ready && nactor doctor && ! nactor user create ann --password battery-staple' >"$work/doctor.out" 2>&1
+grep -q 'use sudo' "$work/doctor.out"
+guest nactor user create ann --password battery-staple >/dev/null
 publish $server kept
 
 step a crash is restarted

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/netip"
 	"strconv"
 	"strings"
 	"testing"
@@ -51,6 +52,31 @@ func TestFailedStartStopsAllComponents(t *testing.T) {
 		n, err := Start(t.Context(), o)
 		if err != nil {
 			t.Fatalf("%s: %v", mode, err)
+		}
+		if err := n.Stop(t.Context()); err != nil {
+			t.Errorf("%s: %v", mode, err)
+		}
+	}
+}
+
+func TestProtectedModeServesOwnNetworks(t *testing.T) {
+	for _, mode := range []string{"standalone", "cluster"} {
+		port := strconv.Itoa(proctest.FreePort(t))
+		cfg, err := settings.Load(settings.Options{Home: t.TempDir(), Mode: mode, Storage: "embedded", Environ: []string{}, Set: []string{
+			"server.address=127.0.0.1", "nacos.inetutils.ip-address=127.0.0.1", "server.port=" + port, "nacos.member.list=127.0.0.1:" + port,
+			"nactor.auth.trusted-networks=203.0.113.0/28",
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		n, err := Start(t.Context(), Options{Config: cfg, Logs: logging.Discard()})
+		if err != nil {
+			t.Fatalf("%s: %v", mode, err)
+		}
+		for address, served := range map[string]bool{"203.0.113.2": true, "203.0.113.200": false} {
+			if err := n.access.CheckPeer(netip.MustParseAddr(address)); (err == nil) != served {
+				t.Errorf("%s, from %s: got %v, want served: %t", mode, address, err, served)
+			}
 		}
 		if err := n.Stop(t.Context()); err != nil {
 			t.Errorf("%s: %v", mode, err)

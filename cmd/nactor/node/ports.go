@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/socket"
 	"nactor/internal/tlsport"
 )
@@ -183,6 +185,23 @@ func (n *Node) listenError(purpose, setting string, port int, err error) error {
 func (n *Node) isLocal(from net.Addr) bool {
 	tcp, ok := from.(*net.TCPAddr)
 	return ok && (tcp.IP.IsLoopback() || tcp.IP.Equal(net.ParseIP(n.cfg.BindAddress)))
+}
+
+// ownNetworks returns what protected mode serves beside the private networks: the trusted networks,
+// those of this machine's interfaces, and the members of the cluster.
+func (n *Node) ownNetworks() []netip.Prefix {
+	all := slices.Concat(n.cfg.Access.Trusted, network.Interfaces())
+	if !n.clustered {
+		return all
+	}
+	nodes := n.java.MemberIPs()
+	for _, m := range n.cluster.Membership().Members().All() {
+		nodes = append(nodes, m.IP)
+	}
+	for _, ip := range nodes {
+		all = append(all, netip.PrefixFrom(ip, ip.BitLen()))
+	}
+	return all
 }
 
 func hostPort(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

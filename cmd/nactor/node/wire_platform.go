@@ -160,6 +160,9 @@ func (n *Node) openAccess() {
 		Audit:         n.logs.Audit,
 		AuditFailures: n.logs.AuditFailures,
 	}
+	if a.Protected {
+		c.Protected = &access.ProtectedMode{Logger: n.logs.Main, OwnNetworks: n.ownNetworks}
+	}
 	if a.Secret != nil {
 		c.Secret = func() (auth.Secret, error) { return a.Secret, nil }
 		c.Readings = a.Readings

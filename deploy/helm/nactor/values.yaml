@@ -22,6 +22,8 @@ auth:
   # Turns authentication on. Its keys are token-key (base64 of at least 32 bytes) and
   # admin-password (the initial password of the user nacos).
   existingSecret: ""
+  # Without authentication, also serve clients that have public addresses, as Nacos does.
+  allowPublic: false
 
 tls:
   # Turns TLS on, for HTTP and gRPC. Its keys are tls.crt and tls.key. A renewal needs no restart.

@@ -26,6 +26,8 @@ type Config struct {
 	Management bool
 	// Trusted lists the networks whose callers are administrators, unless Required is set.
 	Trusted []netip.Prefix
+	// Protected is nil unless the server is in protected mode.
+	Protected *ProtectedMode
 
 	// ClusterKey, if set, signs the tokens of administrators without an account: operators who can
 	// read a node's settings.
@@ -165,11 +167,13 @@ func (c Caller) String() string {
 // forward external traffic from other addresses in that range.
 var Localhost = []netip.Prefix{netip.MustParsePrefix("127.0.0.1/32"), netip.MustParsePrefix("::1/128")}
 
-// Trusted returns an administrator Caller, and reports whether the address alone grants that role.
-func (c *Control) Trusted(from netip.Addr) (Caller, bool) {
-	inNetwork := func(p netip.Prefix) bool { return p.Contains(from) }
-	return Caller{trusted: "by address"}, !c.cfg.Required && slices.ContainsFunc(c.cfg.Trusted, inNetwork)
+// Trusts reports whether callers from an address may be administrators without a login.
+func (c *Control) Trusts(from netip.Addr) bool {
+	return !c.cfg.Required && slices.ContainsFunc(c.cfg.Trusted, func(p netip.Prefix) bool { return p.Contains(from) })
 }
+
+// TrustedCaller returns the administrator that such a caller is.
+func TrustedCaller() Caller { return Caller{trusted: "by address"} }
 
 // Authenticate returns the caller that the credentials identify. It returns the errors of package
 // auth, or [ThrottledError].
@@ -344,4 +348,4 @@ func (c *Control) AuditDenial(user string, from netip.Addr, what string, reason 
 // Audit returns the audit log.
 func (c *Control) Audit() *audit.Log { return c.audit }
 
-var errWrongCode = errdefs.Invalid("the code is wrong: find it in this node's nacos.log or in data/first-admin.code")
+var errWrongCode = errdefs.Invalid("the code is wrong: find it in this node's data/first-admin.code")

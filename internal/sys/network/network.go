@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
+
+	"nactor/internal/sys/socket"
 )
 
 // Network opens sockets. The zero value opens the operating system's.
@@ -77,6 +79,22 @@ func (n Network) GRPC() grpc.DialOption {
 		return grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return dial(ctx, "tcp", addr) })
 	}
 	return grpc.WithNoProxy()
+}
+
+// SameUser is [socket.SameUser]. A simulated machine has only one user.
+func (n Network) SameUser(local, peer netip.AddrPort) bool {
+	return n.Simulated != nil || socket.SameUser(local, peer)
+}
+
+// Interfaces returns the addresses of this machine, each with the length of its network.
+func Interfaces() (all []netip.Prefix) {
+	addrs, _ := net.InterfaceAddrs() // on an error, there are none
+	for _, a := range addrs {
+		if p, err := netip.ParsePrefix(a.String()); err == nil {
+			all = append(all, p)
+		}
+	}
+	return all
 }
 
 type contextKey struct{}

@@ -29,6 +29,9 @@
 {{ include "nactor.fromSecret" (list "NACOS_AUTH_TOKEN" . "token-key") }}
 {{ include "nactor.fromSecret" (list "NACTOR_AUTH_ADMIN_PASSWORD" . "admin-password") }}
 {{- end }}
+{{- if and .Values.auth.allowPublic (not .Values.auth.existingSecret) }}
+- {name: NACOS_CORE_AUTH_ENABLED, value: "false"}
+{{- end }}
 {{- if .Values.tls.existingSecret }}
 - {name: SERVER_SSL_ENABLED, value: "true"}
 - {name: SERVER_SSL_CERTIFICATE, value: /home/nacos/tls/tls.crt}
