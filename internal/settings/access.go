@@ -76,7 +76,7 @@ func (r *reader) access() Access {
 	case a.Required && secret == keyTokenSecret && r.string(secret) != "":
 		r.problem(secret, err.Error()+". While Java nodes run with this key, keep it for them and add the new one as "+keyOwnTokenSecret)
 	case a.Required: // otherwise the key is needed only for optional logins
-		r.problem(secret, err.Error())
+		r.problem(secret, err.Error()+". It is needed because "+r.origin(keyAuth)+" asks for a login")
 	}
 	if java := auth.DecodeSecret(r.string(javaSecret)); a.Required && len(java) > 0 && !bytes.Equal(java, a.Secret) {
 		a.JavaSecret = java
