@@ -143,8 +143,8 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		OpenSDKConsole: n.cfg.Access.LegacyConsoleAPI,
 		CompressLists:  n.cfg.HTTPCompression,
 		TrustedHosts:   n.cfg.Access.TrustedHosts,
-		TrustAllUsers:  n.cfg.Access.TrustAllUsers,
-		SameUser:       n.env.Network.SameUser,
+		TrustAllUsers:  n.cfg.Access.TrustAllUsers || n.env.Network.Simulated != nil, // a simulated machine has no users
+		SameUser:       socket.SameUser,
 		Admission:      n.admission,
 		Limits: http.Limits{
 			Header: n.cfg.HTTPMaxHeader, Body: n.cfg.HTTPMaxBody, Content: n.cfg.MaxContent,

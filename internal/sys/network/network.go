@@ -8,8 +8,6 @@ import (
 	"time"
 
 	"google.golang.org/grpc"
-
-	"nactor/internal/sys/socket"
 )
 
 // Network opens sockets. The zero value opens the operating system's.
@@ -79,11 +77,6 @@ func (n Network) GRPC() grpc.DialOption {
 		return grpc.WithContextDialer(func(ctx context.Context, addr string) (net.Conn, error) { return dial(ctx, "tcp", addr) })
 	}
 	return grpc.WithNoProxy()
-}
-
-// SameUser is [socket.SameUser]. A simulated machine has only one user.
-func (n Network) SameUser(local, peer netip.AddrPort) bool {
-	return n.Simulated != nil || socket.SameUser(local, peer)
 }
 
 // Interfaces returns the addresses of this machine, each with the length of its network.
