@@ -68,9 +68,12 @@ func (o outcome) String() string {
 	return name + "ok"
 }
 
+// notThisHost is the text by which a node, also of 0.8.0, recognizes [errLoopback] from another node.
+const notThisHost = "instances on this server's host are checked only with nactor.check.this-host=true"
+
 var (
 	errForbidden = errors.New("link-local, multicast and cloud metadata addresses are never checked")
-	errThisHost  = errors.New("instances on this server's host are checked only with nactor.check.this-host=true")
+	errLoopback  = errors.New("loopback " + notThisHost)
 	errPort      = errors.New("no port to check")
 	errPath      = errors.New("no path to check")
 )
@@ -176,7 +179,7 @@ func (o *outcome) classify(err error) {
 	o.err = err
 	var timeout net.Error
 	switch {
-	case errors.Is(err, errForbidden) || errors.Is(err, errThisHost) || isLocalError(err):
+	case errors.Is(err, errForbidden) || errors.Is(err, errLoopback) || isLocalError(err):
 		o.result = inconclusive
 	case errno.Is(err, syscall.ECONNREFUSED):
 		o.result = failedImmediately
@@ -195,9 +198,9 @@ func isLocalError(err error) bool {
 // dialer returns the default dial function. Anyone who can register an instance chooses the address
 // and learns the result of the check, so the dialer rejects addresses that only this server can
 // reach (SSRF). The rule is applied in Control, after DNS resolution, so it covers host names too.
-func dialer(allowThisHost bool) func(context.Context, string, string) (net.Conn, error) {
+func dialer(allowLoopback bool) func(context.Context, string, string) (net.Conn, error) {
 	d := &net.Dialer{KeepAlive: -1, Control: func(_, address string, _ syscall.RawConn) error {
-		if err := checkAddress(address, allowThisHost); err != nil {
+		if err := checkAddress(address, allowLoopback); err != nil {
 			return err
 		}
 		return egress.Check(netip.MustParseAddrPort(address)) // checkAddress has parsed it
@@ -206,15 +209,15 @@ func dialer(allowThisHost bool) func(context.Context, string, string) (net.Conn,
 }
 
 // checkAddress returns why a resolved address must not be dialed, or nil.
-func checkAddress(address string, allowThisHost bool) error {
+func checkAddress(address string, allowLoopback bool) error {
 	to, err := netip.ParseAddrPort(address)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errForbidden, err)
 	case forbidden(to.Addr()):
 		return errForbidden
-	case !allowThisHost && onThisHost(to):
-		return errThisHost
+	case !allowLoopback && loopback(to.Addr()):
+		return errLoopback
 	}
 	return nil
 }
@@ -246,17 +249,8 @@ func forbidden(ip netip.Addr) bool {
 	return ip.IsLinkLocalUnicast() || ip.IsMulticast() || ip == awsMetadata6 || ip == alibabaMetadata || ip == oracleMetadata
 }
 
-// onThisHost reports whether an address belongs to this machine.
-func onThisHost(to netip.AddrPort) bool {
-	if ip := normalizeAddr(to.Addr()); ip.IsLoopback() || ip.IsUnspecified() {
-		return true
-	}
-	// For a local destination the kernel picks that same address as the source. Connecting a UDP
-	// socket sends nothing.
-	c, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(to))
-	if err != nil {
-		return false // the TCP dial will fail too
-	}
-	defer c.Close()
-	return c.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap() == to.Addr().Unmap()
+// loopback reports whether an address leads to what listens only on this machine's loopback interface.
+func loopback(ip netip.Addr) bool {
+	ip = normalizeAddr(ip)
+	return ip.IsLoopback() || ip.IsUnspecified()
 }

@@ -266,17 +266,6 @@ func TestForbidden(t *testing.T) {
 	}
 }
 
-// ownAddress returns a non-loopback address of this machine, if it has one.
-func ownAddress() string {
-	addrs, _ := net.InterfaceAddrs()
-	for _, a := range addrs {
-		if p, err := netip.ParsePrefix(a.String()); err == nil && p.Addr().Is4() && !p.Addr().IsLoopback() && !p.Addr().IsLinkLocalUnicast() {
-			return p.Addr().String()
-		}
-	}
-	return "127.0.0.2"
-}
-
 // For every kind of check, a forbidden address is not dialed and the result is inconclusive.
 func TestForbiddenIsNotDialed(t *testing.T) {
 	connected := make(chan string, 1)
@@ -300,7 +289,7 @@ func TestForbiddenIsNotDialed(t *testing.T) {
 			t.Errorf("%s may be dialed", ip)
 		}
 	}
-	for _, ip := range []string{"127.0.0.1", "127.1.2.3", "0.0.0.0", "::", "[::1]", "localhost", ownAddress()} {
+	for _, ip := range []string{"127.0.0.1", "127.1.2.3", "0.0.0.0", "::", "[::1]", "localhost"} {
 		for _, plan := range []*plan{defaultPlan, newPlan(spec{kind: kindHTTP, path: "/latest/meta-data"}), newPlan(spec{kind: kindMySQL, command: "select 1"})} {
 			if out := p.probe(plan, naming.Addr{IP: ip, Port: port}); out.result != inconclusive {
 				t.Errorf("%s: %+v", ip, out)
@@ -311,6 +300,20 @@ func TestForbiddenIsNotDialed(t *testing.T) {
 	case from := <-connected:
 		t.Errorf("connected from %s", from)
 	default:
+	}
+}
+
+func TestOwnNetworkAddressMayBeDialed(t *testing.T) {
+	own, err := net.InterfaceAddrs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, a := range own {
+		ip := netip.MustParsePrefix(a.String()).Addr()
+		err := checkAddress(netip.AddrPortFrom(ip, 80).String(), false) // only the rule: nothing is dialed
+		if allowed := err == nil; allowed != ip.IsGlobalUnicast() {
+			t.Errorf("%s: got %v", ip, err)
+		}
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"nactor/internal/logging"
 	"nactor/internal/naming"
+	"nactor/internal/sys/ipaddr"
 	"nactor/internal/sys/wake"
 )
 
@@ -31,7 +32,7 @@ type Config struct {
 	MySQLConcurrency int // how many of those may be MYSQL checks, which can hang longer; default 1/4
 	Rate             int // checks per second above which intervals grow; default 1000 per core
 
-	// AllowThisHost allows checking instances on this server's own machine.
+	// AllowThisHost allows checking instances at loopback addresses.
 	AllowThisHost bool
 	// Dial opens connections. The default dials the network and rejects forbidden addresses.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
@@ -44,8 +45,9 @@ const reportTimeout = 5 * time.Second
 // Prober checks the persistent instances of the services it watches and reports health changes. It
 // is safe for concurrent use, but the calls for one service must be made in the order of its views.
 type Prober struct {
-	cfg     Config
-	started time.Time
+	cfg           Config
+	started       time.Time
+	skipsLoopback bool
 
 	ctx       context.Context // canceled by Stop
 	cancel    context.CancelFunc
@@ -109,11 +111,12 @@ func New(cfg Config) *Prober {
 	if cfg.Rate <= 0 {
 		cfg.Rate = 1000 * runtime.GOMAXPROCS(0)
 	}
+	skipsLoopback := cfg.Dial == nil && !cfg.AllowThisHost
 	if cfg.Dial == nil {
 		cfg.Dial = dialer(cfg.AllowThisHost)
 	}
 	p := &Prober{
-		cfg: cfg, started: time.Now(),
+		cfg: cfg, started: time.Now(), skipsLoopback: skipsLoopback,
 		slots: make(chan struct{}, cfg.Concurrency), wake: wake.New(),
 		services: make(map[naming.Key]*service), params: intervalParamsOf(cfg.Switches()),
 	}
@@ -281,6 +284,8 @@ func (p *Prober) Failures(key naming.Key) (out []naming.CheckResult) {
 		for _, t := range s.targets {
 			if t.last != nil {
 				out = append(out, *t.last)
+			} else if ip, _ := ipaddr.Parse(t.addr.IP); p.skipsLoopback && loopback(ip) { // known before the first check
+				out = append(out, naming.CheckResult{Addr: t.addr, Time: time.Now(), Output: errLoopback.Error()})
 			}
 		}
 	}

@@ -14,7 +14,7 @@ func SkipReason(switches *naming.Switches, v *naming.View, in *naming.Instance, 
 		return "type-none"
 	case !enabled(switches, v.Key):
 		return "switched-off"
-	case strings.Contains(output, errThisHost.Error()):
+	case strings.Contains(output, notThisHost):
 		return "server-host"
 	case strings.Contains(output, errForbidden.Error()):
 		return "forbidden-address"

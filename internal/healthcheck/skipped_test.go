@@ -19,7 +19,7 @@ func TestSkipReason(t *testing.T) {
 	}{
 		{on, online, "", ""},
 		{on, online, "http:503", ""},
-		{on, online, output(errThisHost), "server-host"},
+		{on, online, output(errLoopback), "server-host"},
 		{on, online, output(errForbidden), "forbidden-address"},
 		{on, naming.Instance{}, "", ""},
 		{on, naming.Instance{Enabled: true, Cluster: "manual"}, "", "type-none"},

@@ -35,8 +35,8 @@ func namingKeys(c *Config) []Key {
 		{
 			Name: "nactor.check.this-host", Default: "false",
 			field: into(&c.CheckThisHost, boolean),
-			Description: "true: health checks of persistent instances may also target this machine. That lets users probe " +
-				"its ports.",
+			Description: "true: health checks of persistent instances may also target loopback addresses. That lets users probe " +
+				"the ports that this machine does not expose.",
 		},
 		{
 			Name: "nacos.naming.push.pushTaskDelay", Default: "500",
