@@ -11,6 +11,7 @@ import (
 	"nactor/internal/audit"
 	"nactor/internal/auth"
 	"nactor/internal/backup"
+	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
 	"nactor/internal/nodestate"
@@ -40,12 +41,19 @@ func (r *request) showSwitches() error {
 
 func (r *request) setSwitch() error {
 	debug := r.springBool("debug", false)
-	entry, value := r.springString("entry"), r.springString("value")
+	name, value := r.springString("entry"), r.springString("value")
 	if r.err != nil {
 		return r.err
 	}
-	if err := naming.CheckName("entry", entry); err != nil {
+	if err := naming.CheckName("entry", name); err != nil {
 		return err
+	}
+	entry, value, err := naming.SwitchEntry(name, value)
+	if err != nil {
+		return err
+	}
+	if java := r.s.cfg.JavaNodes; entry != name && java != nil && java.Lead() {
+		return errdefs.Invalid("Java nodes lead this cluster, and would ignore the entry %s: send entry=%s&value=%s", name, entry, value)
 	}
 	r.note(audit.New("switch.set").With("entry", entry).With("value", value).WithFlag("debug", debug))
 	if !naming.KnownSwitch(entry) {

@@ -40,6 +40,37 @@ func (s *Switches) Set(entry, value string) (*Switches, error) {
 // KnownSwitch reports whether [Switches.Set] knows an entry.
 func KnownSwitch(entry string) bool { return switchEntries[entry] != nil }
 
+// listedEntries has the entries of the switches that the list of switches shows under another name,
+// each with the prefix of its value.
+var listedEntries = map[string]struct{ entry, prefix string }{
+	"healthCheckEnabled":     {entry: "check"},
+	"distroEnabled":          {entry: "distro"},
+	"checkTimes":             {entry: "healthCheckTimes"},
+	"defaultPushCacheMillis": {entry: "pushCacheMillis"},
+	"pushJavaVersion":        {"pushVersion", "java:"},
+	"pushPythonVersion":      {"pushVersion", "python:"},
+	"pushCVersion":           {"pushVersion", "c:"},
+	"pushGoVersion":          {"pushVersion", "go:"},
+	"pushCSharpVersion":      {"pushVersion", "csharp:"},
+}
+
+// fixedSwitches are in the list of switches, but no entry sets them.
+var fixedSwitches = []string{
+	"adWeightMap", "incrementalList", "healthCheckWhiteList", "enableAuthentication", "name", "checksum",
+}
+
+// SwitchEntry returns the arguments of [Switches.Set] for a request, which may name a switch as the
+// list of switches does. It returns an error for a listed name that cannot be set.
+func SwitchEntry(name, value string) (entry, entryValue string, err error) {
+	if slices.Contains(fixedSwitches, name) {
+		return "", "", errdefs.Invalid("%s is listed with the switches, but cannot be set as an entry", name)
+	}
+	if listed, ok := listedEntries[name]; ok {
+		return listed.entry, listed.prefix + value, nil
+	}
+	return name, value, nil
+}
+
 // Masks reports whether setting entry would overwrite a field that differs between the old switches
 // s and the current switches now.
 func (s *Switches) Masks(now *Switches, entry, value string) (bool, error) {
@@ -121,7 +152,7 @@ var switchEntries = map[string]func(*Switches, string) error{
 	"disableAddIP":             boolSwitch(func(s *Switches) *bool { return &s.DisableAddIP }),
 	"sendBeatOnly":             boolSwitch(func(s *Switches) *bool { return &s.SendBeatOnly }),
 	"limitedUrlMap":            setLimitedURLs,
-	"enableStandalone":         func(*Switches, string) error { return nil }, // cannot be changed in Nacos either
+	"enableStandalone":         boolSwitch(func(s *Switches) *bool { return &s.EnableStandalone }),
 	"overriddenServerStatus":   setServerStatus,
 	"defaultInstanceEphemeral": boolSwitch(func(s *Switches) *bool { return &s.DefaultInstanceEphemeral }),
 	"distroServerExpiredMillis": func(s *Switches, v string) error {

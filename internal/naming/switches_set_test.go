@@ -1,7 +1,9 @@
 package naming
 
 import (
+	"cmp"
 	"encoding/json"
+	"fmt"
 	"math"
 	"reflect"
 	"strings"
@@ -77,8 +79,7 @@ func TestSetSwitch(t *testing.T) {
 		{"limitedUrlMap", "/a:1000", "", "", "illegal normal status code: 1000"},
 		{"limitedUrlMap", "/a:b", "", "", `For input string: "b"`},
 
-		{"enableStandalone", "false", "enableStandalone", "true", ""},
-		{"enableStandalone", "", "enableStandalone", "true", ""},
+		{"enableStandalone", "false", "enableStandalone", "false", ""},
 
 		{"overriddenServerStatus", "READ_ONLY", "overriddenServerStatus", `"READ_ONLY"`, ""},
 		{"overriddenServerStatus", "null", "overriddenServerStatus", "null", ""},
@@ -174,7 +175,7 @@ func TestSetCopies(t *testing.T) {
 	s.Masters, s.IncrementalList, s.HealthCheckWhiteList = []string{"m"}, []string{"i"}, []string{"h"}
 	s.AdWeightMap["a"], s.LimitedURLMap["/"] = 1, 404
 	s.OverriddenServerStatus, s.Checksum = new("UP"), new("c")
-	c, err := s.Set("enableStandalone", "")
+	c, err := s.Set("enableStandalone", "true")
 	if err != nil || !reflect.DeepEqual(c, s) {
 		t.Fatalf("%+v %v, want %+v", c, err, s)
 	}
@@ -223,5 +224,36 @@ func TestMasks(t *testing.T) {
 	}
 	if got, err := (*Switches)(nil).Masks(DefaultSwitches(), "check", "x"); got || err != nil {
 		t.Error("nil switches have no change to mask")
+	}
+}
+
+// Operators copy the names from the list of switches.
+func TestListedSwitchIsSetOrRejected(t *testing.T) {
+	listed := func(s *Switches) (fields map[string]any) {
+		text, _ := json.Marshal(s)
+		if err := json.Unmarshal(text, &fields); err != nil {
+			t.Fatal(err)
+		}
+		return fields
+	}
+	for name, before := range listed(DefaultSwitches()) {
+		value := "9.9.9"
+		switch before := before.(type) {
+		case bool:
+			value = fmt.Sprint(!before)
+		case float64:
+			value = "20000"
+		case map[string]any:
+			value = `{"max":20000}`
+		}
+		value = cmp.Or(map[string]string{"limitedUrlMap": "/a:403", "overriddenServerStatus": "DOWN"}[name], value)
+		entry, value, err := SwitchEntry(name, value)
+		if err != nil {
+			continue
+		}
+		s, err := DefaultSwitches().Set(entry, value)
+		if err != nil || reflect.DeepEqual(listed(s)[name], before) {
+			t.Errorf("%s is unchanged after %s=%s: %v", name, entry, value, err)
+		}
 	}
 }
