@@ -129,7 +129,7 @@ func (l *autoLogin) logIn() (none api.Session, _ error) {
 	}
 	session, err := c.Login(context.Background(), l.env.User(), password)
 	l.rejected = api.Denied(err)
-	return session, err
+	return session, ExplainLogin(password, err)
 }
 
 func isUnreachable(err error) bool {

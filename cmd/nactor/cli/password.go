@@ -11,6 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"nactor/cmd/nactor/exit"
+	api "nactor/internal/nacosclient"
 	"nactor/internal/sys/textfile"
 )
 
@@ -55,6 +56,15 @@ func ReadNewPassword(cmd *cobra.Command, prompt string) (string, error) {
 		err = exit.With(exit.Usage, errors.New("the passwords do not match; nothing was changed"))
 	}
 	return password, err
+}
+
+// ExplainLogin adds a likely cause to the error of a login. A password may have white space at its
+// ends, so that is not removed; but in a file it is invisible, and more often a mistake.
+func ExplainLogin(password string, err error) error {
+	if api.Denied(err) && password != strings.TrimSpace(password) {
+		return fmt.Errorf("%w; the password begins or ends with a space or other white space: if that is not part of it, remove it from the password file or variable", err)
+	}
+	return err
 }
 
 // Terminal returns the command's stdin if it is a terminal, and nil otherwise.

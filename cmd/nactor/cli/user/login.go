@@ -52,7 +52,7 @@ this or another machine.`,
 			return login(cmd.Context(), server.Address(), cmd.OutOrStdout(), func(c *api.Client) (api.Session, error) {
 				session, err := c.Login(cmd.Context(), user, password)
 				session.Username = user
-				return session, err
+				return session, cli.ExplainLogin(password, err)
 			})
 		},
 	}

@@ -72,6 +72,9 @@ func TestCommandsLogInByThemselves(t *testing.T) {
 	if err := os.WriteFile(file, []byte("secret\r\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	if err := os.WriteFile(file+".space", []byte("secret \n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	for _, tt := range []struct {
 		env, line      string
 		code           int
@@ -86,6 +89,8 @@ func TestCommandsLogInByThemselves(t *testing.T) {
 		{"USER=alice PASSWORD_FILE=FILE", "login --user bob", exit.Usage, "no password given", ""},
 		{"USER=alice PASSWORD=secret TOKEN=stale", "token", exit.Failure, "has expired", ""},
 		{"PASSWORD=secret", "user delete bob", exit.Failure, "set NACTOR_USER", "users:saved:"},
+		{"USER=alice PASSWORD_FILE=FILE.space", "token", exit.Failure, "ends with a space", "login::secret "},
+		{"USER=alice PASSWORD_FILE=FILE.space", "login", exit.Failure, "ends with a space", "login::secret "},
 		{"USER=alice PASSWORD_FILE=FILE", "login", exit.OK, "Logged in as alice", "login::secret nodes:fresh:"},
 	} {
 		t.Run(tt.env+" "+tt.line, func(t *testing.T) {
