@@ -43,7 +43,7 @@ func (h *Host) recordBeat(key naming.Key, beat Heartbeat, want *naming.Instance)
 	if in == nil {
 		return naming.Result{}, false
 	}
-	timeout := naming.BeatTimeout(in.Metadata)
+	timeout := h.rules.Load().BeatTimeout(in.Metadata)
 	if beat.At.Since(in.Clock.TimeoutStart()) >= timeout/2 {
 		// The heartbeat is late, so an active grain may be marking the instance unhealthy right
 		// now. The lock keeps a passivated grain from being activated to do so.

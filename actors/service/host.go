@@ -121,7 +121,15 @@ func (h *Host) SetSystem(system *actor.ActorSystem) {
 }
 
 // SetRules changes the rules for all services from their next step on.
-func (h *Host) SetRules(r naming.Rules) { h.rules.Store(&r) }
+func (h *Host) SetRules(r naming.Rules) {
+	old := h.rules.Load()
+	r.CheckSince = max(r.CheckSince, old.CheckSince)
+	// A client learns of a shorter heartbeat interval only with its next heartbeat.
+	if shorter := old.BeatInterval - r.BeatInterval; shorter > 0 {
+		r.CheckSince = max(r.CheckSince, h.cfg.Clock.Now().Add(shorter))
+	}
+	h.rules.Store(&r)
+}
 
 // MarkMemberUnreachable records that a cluster member is unreachable now. Overrides of instances
 // that seem to be gone are kept until all members have been back for [naming.Rules].OverrideTTL.

@@ -63,7 +63,7 @@ func (h *Host) batchRecovery(key naming.Key, beat Heartbeat) (naming.Result, boo
 		time.AfterFunc(h.takeTurn(h.cfg.Clock.Now()), func() { h.sendRecoveries(e) })
 	}
 	e.recovering.list = append(e.recovering.list, Heartbeat{in.Addr(), beat.At})
-	return h.receiveBeat(in, beat.At, naming.BeatTimeout(in.Metadata)), true
+	return h.receiveBeat(in, beat.At, h.rules.Load().BeatTimeout(in.Metadata)), true
 }
 
 // sendRecoveries ends a batch. If the service has moved meanwhile, its new owner has got the heartbeats

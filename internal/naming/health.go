@@ -1,6 +1,7 @@
 package naming
 
 import (
+	"cmp"
 	"strconv"
 	"sync/atomic"
 	"time"
@@ -115,14 +116,42 @@ const (
 	maxBeatSetting  = 24 * time.Hour
 )
 
+// BeatTimeout is [Rules.BeatTimeout] with the default of the switch clientBeatInterval.
+func BeatTimeout(md Metadata) time.Duration { return new(Rules).BeatTimeout(md) }
+
+// DeleteTimeout is [Rules.DeleteTimeout] with the default of the switch clientBeatInterval.
+func DeleteTimeout(md Metadata) time.Duration { return new(Rules).DeleteTimeout(md) }
+
+// A timeout that is not above the heartbeat interval would end between two timely heartbeats. Nacos
+// 2.2 rejects such an instance, but older servers accept it, so its timeouts are raised instead.
+// They then span as many heartbeats as the defaults do.
+const (
+	beatsUntilUnhealthy = DefaultBeatTimeout / DefaultBeatInterval
+	beatsUntilDeleted   = DefaultDeleteTimeout / DefaultBeatInterval
+)
+
 // BeatTimeout returns how long after its last beat the instance turns unhealthy.
-func BeatTimeout(md Metadata) time.Duration {
-	return beatSetting(md, MetaBeatTimeout, DefaultBeatTimeout, minBeatTimeout)
+func (r *Rules) BeatTimeout(md Metadata) time.Duration {
+	timeout, interval := beatSetting(md, MetaBeatTimeout, DefaultBeatTimeout, minBeatTimeout), r.intervalOf(md)
+	if timeout > interval {
+		return timeout
+	}
+	return beatsUntilUnhealthy * interval
 }
 
 // DeleteTimeout returns how long after its last beat the instance is removed.
-func DeleteTimeout(md Metadata) time.Duration {
-	return beatSetting(md, MetaDeleteTimeout, DefaultDeleteTimeout, minBeatTimeout)
+func (r *Rules) DeleteTimeout(md Metadata) time.Duration {
+	unhealthy := beatSetting(md, MetaBeatTimeout, DefaultBeatTimeout, minBeatTimeout)
+	deleted, interval := beatSetting(md, MetaDeleteTimeout, DefaultDeleteTimeout, minBeatTimeout), r.intervalOf(md)
+	if min(unhealthy, deleted) > interval {
+		return deleted
+	}
+	return max(deleted, unhealthy, beatsUntilDeleted*interval)
+}
+
+// intervalOf returns the heartbeat interval that the server asks of an instance.
+func (r *Rules) intervalOf(md Metadata) time.Duration {
+	return cmp.Or(BeatInterval(md), r.BeatInterval, DefaultBeatInterval)
 }
 
 // BeatInterval returns the heartbeat interval set in the instance's metadata. If it returns 0, the
@@ -154,7 +183,8 @@ func beatSetting(md Metadata, key string, def, minimum time.Duration) time.Durat
 // Rules are the settings that govern a service, derived from switches and properties. Immutable.
 type Rules struct {
 	HealthCheck     bool          // if false, missed heartbeats have no effect
-	CheckSince      Instant       // no timeout starts earlier, because another node received the heartbeats until then
+	CheckSince      Instant       // no timeout starts earlier, because the heartbeats went to another node or were not due until then
+	BeatInterval    time.Duration // the switch clientBeatInterval; 0 means its default
 	Expire          bool          // if false, unhealthy instances are kept (nacos.naming.expireInstance)
 	EmptyServiceTTL time.Duration // how long an empty service without metadata is kept
 	OverrideTTL     time.Duration // how long the override of a removed instance is kept

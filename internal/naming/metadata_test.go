@@ -2,6 +2,7 @@ package naming
 
 import (
 	"maps"
+	"strconv"
 	"testing"
 	"time"
 
@@ -50,6 +51,35 @@ func TestMetadataAgainstMaps(t *testing.T) {
 	}
 }
 
+func TestTimeoutsFitTheInterval(t *testing.T) {
+	for _, tt := range []struct {
+		bySwitch, interval, unhealthy, deleted int // in seconds; 0 is unset
+		wantUnhealthy, wantDeleted             time.Duration
+	}{
+		{0, 14, 0, 0, 15, 30},
+		{0, 15, 0, 0, 45, 90},
+		{0, 20, 0, 0, 60, 120},
+		{0, 20, 0, 600, 60, 600},
+		{0, 45, 90, 0, 90, 270},
+		{0, 45, 600, 0, 600, 600},
+		{0, 0, 3, 0, 15, 30},
+		{60, 0, 0, 0, 180, 360},
+		{60, 5, 0, 0, 15, 30},
+		{1, 0, 3, 4, 3, 4},
+	} {
+		set := map[string]string{}
+		for key, seconds := range map[string]int{MetaBeatInterval: tt.interval, MetaBeatTimeout: tt.unhealthy, MetaDeleteTimeout: tt.deleted} {
+			if seconds != 0 {
+				set[key] = strconv.Itoa(seconds * 1000)
+			}
+		}
+		rules, md := Rules{BeatInterval: time.Duration(tt.bySwitch) * time.Second}, MetadataOf(set)
+		if unhealthy, deleted := rules.BeatTimeout(md), rules.DeleteTimeout(md); unhealthy != tt.wantUnhealthy*time.Second || deleted != tt.wantDeleted*time.Second {
+			t.Errorf("%+v: got %s and %s", tt, unhealthy, deleted)
+		}
+	}
+}
+
 func TestBeatSettings(t *testing.T) {
 	for _, tt := range []struct {
 		value string
@@ -70,7 +100,7 @@ func TestBeatSettings(t *testing.T) {
 		{"86400001", 24 * time.Hour},
 		{"9223372036854775807", 24 * time.Hour},
 	} {
-		md := MetadataOf(map[string]string{MetaBeatTimeout: tt.value, MetaDeleteTimeout: tt.value, MetaBeatInterval: tt.value})
+		md := MetadataOf(map[string]string{MetaBeatTimeout: tt.value, MetaDeleteTimeout: tt.value, MetaBeatInterval: "1000"})
 		if got := BeatTimeout(md); got != tt.want {
 			t.Errorf("beat timeout %q: %v, want %v", tt.value, got, tt.want)
 		}
@@ -84,6 +114,7 @@ func TestBeatSettings(t *testing.T) {
 		if want == DefaultDeleteTimeout {
 			want = 0
 		}
+		md = MetadataOf(map[string]string{MetaBeatInterval: tt.value})
 		if got := BeatInterval(md); got != want && max(got, 3*time.Second) != want {
 			t.Errorf("interval %q: %v, want %v", tt.value, got, want)
 		}

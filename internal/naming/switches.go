@@ -65,6 +65,11 @@ func (s *Switches) SubscriptionTTL() time.Duration {
 	return max(30*time.Second, 2*time.Duration(min(s.DefaultPushCacheMillis, day))*time.Millisecond)
 }
 
+// BeatInterval returns the heartbeat interval of the instances that set none themselves.
+func (s *Switches) BeatInterval() time.Duration {
+	return time.Duration(min(s.ClientBeatInterval, maxBeatSetting.Milliseconds())) * time.Millisecond
+}
+
 // DefaultSwitches returns the switches of a new server (Nacos 2.0.3).
 func DefaultSwitches() *Switches {
 	return &Switches{

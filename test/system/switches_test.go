@@ -154,7 +154,7 @@ func switchCases() []switchCase {
 			return diff(c.subscribes("Nacos-Java-Client:v1.4.2"), false)
 		}},
 		{name: "check", value: "false", fields: fields("healthCheckEnabled", "false"), effect: func(c *client) string {
-			c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"silent"}, "ip": {"10.0.0.1"}, "port": {"80"}, "metadata": {`{"preserved.heart.beat.timeout":"1000","preserved.ip.delete.timeout":"1500"}`}})
+			c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"silent"}, "ip": {"10.0.0.1"}, "port": {"80"}, "metadata": {`{"preserved.heart.beat.interval":"1000","preserved.heart.beat.timeout":"1000","preserved.ip.delete.timeout":"1500"}`}})
 			c.must(http.MethodPost, "/nacos/v1/ns/instance", url.Values{"serviceName": {"unchecked"}, "ip": {"127.0.0.1"}, "port": {"1"}, "ephemeral": {"false"}})
 			<-time.After(6 * time.Second) // the first check would have been made within 5 s
 			return diff([]bool{c.healthOf("silent", 80), c.healthOf("unchecked", 1)}, []bool{true, true})
@@ -198,7 +198,7 @@ func switchCases() []switchCase {
 		{name: "serverStatusSynchronizationPeriodMillis", value: "3000", fields: fields("serverStatusSynchronizationPeriodMillis", "3000")},
 		{name: "disableAddIP", value: "true", fields: fields("disableAddIP", "true"), effect: status(200, http.MethodPost, "/nacos/v1/ns/instance", instance("added", 1))},
 		{name: "sendBeatOnly", value: "true", fields: fields("sendBeatOnly", "true")},
-		{name: "enableStandalone", value: "false", fields: fields("enableStandalone", "true")},
+		{name: "enableStandalone", value: "false", fields: fields("enableStandalone", "false")},
 		{name: "distroServerExpiredMillis", value: "20000", fields: fields("distroServerExpiredMillis", "20000")},
 		{name: "autoChangeHealthCheckEnabled", value: "off", fields: fields("autoChangeHealthCheckEnabled", "false")},
 		{name: "healthCheckWhiteList", value: "a", fields: fields("healthCheckWhiteList", "[]")}, // not a known entry

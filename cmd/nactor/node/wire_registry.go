@@ -80,6 +80,7 @@ func (n *Node) rules(sw *naming.Switches) naming.Rules {
 	rules := naming.DefaultRules()
 	rules.HealthCheck = n.java.CheckSwitches(sw).HealthCheckEnabled
 	rules.CheckSince = naming.Instant(n.hooks.leadChangedAt.Load())
+	rules.BeatInterval = sw.BeatInterval()
 	rules.Expire = n.cfg.ExpireInstance
 	rules.EmptyServiceTTL, rules.EmptyServiceSweep = n.cfg.EmptyServiceTTL, n.cfg.EmptyServiceSweep
 	rules.OverrideTTL, rules.OverrideSweep = n.cfg.OverrideTTL, n.cfg.OverrideSweep

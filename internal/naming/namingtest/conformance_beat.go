@@ -93,7 +93,7 @@ var beatBehaviors = []behavior{
 	}},
 	{name: "an instance may set its own timeouts", run: func(s *suite) {
 		quick, slow := ephemeral("1.1.1.1"), ephemeral("2.2.2.2")
-		quick.Metadata = md(naming.MetaBeatTimeout, "3000", naming.MetaDeleteTimeout, "6000")
+		quick.Metadata = md(naming.MetaBeatInterval, "1000", naming.MetaBeatTimeout, "3000", naming.MetaDeleteTimeout, "6000")
 		slow.Metadata = md(naming.MetaBeatTimeout, "60000", naming.MetaDeleteTimeout, "90000")
 		s.do(naming.Register{Instance: quick})
 		s.do(naming.Register{Instance: slow})
@@ -110,7 +110,7 @@ var beatBehaviors = []behavior{
 	}},
 	{name: "an operator may set an instance's timeouts", run: func(s *suite) {
 		s.do(naming.Register{Instance: ephemeral("1.1.1.1")})
-		s.do(naming.EditMetadata{Metadata: md(naming.MetaBeatTimeout, "3000"), Targets: []naming.Addr{addr("1.1.1.1")}})
+		s.do(naming.EditMetadata{Metadata: md(naming.MetaBeatInterval, "1000", naming.MetaBeatTimeout, "3000"), Targets: []naming.Addr{addr("1.1.1.1")}})
 		s.Advance(3100 * ms)
 		s.want("healthy", s.only().Healthy, false)
 		s.do(naming.EditMetadata{Metadata: md(naming.MetaDeleteTimeout, "2000"), Targets: []naming.Addr{addr("1.1.1.1")}})
