@@ -124,10 +124,10 @@ func (r *request) showClient() error {
 	for _, p := range r.s.publishedInstances(r.canRead) {
 		if ipaddr.Equal(p.IP, ip) {
 			v := r.s.cfg.Reader.View(p.Key)
-			drained := !p.Enabled && v != nil && (v.DataModel == naming.V1 || v.Overrides[p.Addr()].Offline())
+			drained := !p.Enabled && v != nil && (v.DataModel == naming.V1 || v.OverrideAt(p.Addr()).Offline())
 			in := instance{serviceRefOf(p.Key), p.Port, p.Healthy, p.Enabled, p.Registered != nil, drained, 0}
 			if drained {
-				in.KeptUntil = v.Overrides[p.Addr()].KeptAt(time.Now())
+				in.KeptUntil = v.KeptUntil(p.Addr(), time.Now())
 			}
 			out.Registered = append(out.Registered, in)
 		}

@@ -47,15 +47,16 @@ func (r *request) showHost() error {
 	stale, down := r.s.laggingNodes()
 	cannotKeep := r.s.cannotKeep()
 	return r.result(struct {
-		Instances  []adminapi.HostInstance `json:"instances"`
-		Absent     []adminapi.HostInstance `json:"absent"`
-		In1XMode   bool                    `json:"in1xMode"`
-		Filtered   bool                    `json:"filtered"`
-		StaleNodes []string                `json:"staleNodes,omitempty"`
-		DownNodes  []string                `json:"downNodes,omitempty"`
-		CanKeep    bool                    `json:"canKeep"`
-		CannotKeep string                  `json:"cannotKeep,omitempty"`
-	}{list, absent, r.s.cfg.In1XMode(), !r.readsAll(), stale, down, cannotKeep == "", cannotKeep})
+		Instances      []adminapi.HostInstance `json:"instances"`
+		Absent         []adminapi.HostInstance `json:"absent"`
+		In1XMode       bool                    `json:"in1xMode"`
+		Filtered       bool                    `json:"filtered"`
+		StaleNodes     []string                `json:"staleNodes,omitempty"`
+		DownNodes      []string                `json:"downNodes,omitempty"`
+		CanKeep        bool                    `json:"canKeep"`
+		CannotKeep     string                  `json:"cannotKeep,omitempty"`
+		CoversNewPorts bool                    `json:"coversNewPorts"`
+	}{list, absent, r.s.cfg.In1XMode(), !r.readsAll(), stale, down, cannotKeep == "", cannotKeep, r.s.coversNewPorts()})
 }
 
 // laggingNodes returns the addresses of the nodes that may serve discovery without seeing a drain.
@@ -93,7 +94,8 @@ func (r *request) hostInstances(ctx context.Context, v *naming.View, address str
 		if livesByHeartbeats := in.Ephemeral && in.Client == nil; livesByHeartbeats && in.Healthy && ctx.Err() == nil {
 			silence := r.s.cfg.Silence(ctx, v.Key, in.Addr())
 			x.SilentMillis = silence.Milliseconds()
-			x.HeartbeatOverdue = silence > naming.BeatInterval(in.Metadata)*3/2
+			interval := cmp.Or(naming.BeatInterval(in.Metadata), r.s.cfg.Settings.Switches().BeatInterval())
+			x.HeartbeatOverdue = silence > interval*3/2
 		}
 		list = append(list, x)
 	}
@@ -113,12 +115,18 @@ func (r *request) absentInstances(v *naming.View, address string) (list []admina
 
 // hostInstance returns what is known about an address without its registration.
 func (r *request) hostInstance(v *naming.View, a naming.Addr) adminapi.HostInstance {
-	o := v.Overrides[a]
+	o := v.OverrideAt(a)
 	return adminapi.HostInstance{
 		Namespace: v.Key.Namespace, Group: v.Key.Group, Service: v.Key.Name, IP: a.IP, Port: a.Port, Cluster: a.Cluster,
 		Writable:   !r.authRequired() || r.caller.Allows(auth.Write, resource(v.Key)),
-		Overridden: o != nil, Drained: o.Offline(), KeptUntil: o.KeptAt(time.Now()),
+		Overridden: o != nil, Drained: o.Offline(), KeptUntil: v.KeptUntil(a, time.Now()),
+		WholeHost: v.DataModel != naming.V1 && o != nil && o.WholeHost, NewPort: isNewPort(v, a),
 	}
+}
+
+// isNewPort reports whether the drain of a host has reached an address through another address.
+func isNewPort(v *naming.View, a naming.Addr) bool {
+	return v.DataModel != naming.V1 && v.DrainedHosts.Has(a.IP) && v.OverrideAt(a).KeptUntil == 0
 }
 
 // absentOverrides returns the addresses that have an override but no instance, sorted.
@@ -157,7 +165,7 @@ func (s *Server) offlineInstances() (list []offlineInstance) {
 			}
 		}
 		for _, a := range absentOverrides(v) {
-			if o := v.Overrides[a]; o.Offline() {
+			if o := v.Overrides[a]; o.Offline() && v.DataModel != naming.V1 { // 1.x brings a registration online
 				list = append(list, offlineInstance{key: key, ip: ipaddr.Canonical(a.IP), port: a.Port, absent: true, keptUntil: o.KeptAt(time.Now())})
 			}
 		}

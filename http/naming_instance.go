@@ -78,6 +78,10 @@ func (r *request) patchInstance() error {
 	if len(r.optional(keepParam)) > 0 {
 		patch.KeptUntil = r.keptUntil(patch)
 	}
+	patch.WholeHost = r.springBool("wholeHost", false)
+	if patch.WholeHost && patch.KeptUntil == 0 {
+		r.setErr(errdefs.Invalid("wholeHost needs %s", keepParam))
+	}
 	if r.err != nil {
 		return r.err
 	}

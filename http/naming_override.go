@@ -1,7 +1,7 @@
 package http
 
 import (
-	"fmt"
+	"slices"
 	"time"
 
 	"nactor/internal/adminapi"
@@ -40,20 +40,17 @@ func (r *request) keptUntil(patch naming.Patch) int64 {
 	return time.Now().Add(keep).UnixMilli()
 }
 
-// cannotKeep returns why a drain cannot have a deadline now, or "". A member that is down counts, because it may return.
+// cannotKeep returns why a drain cannot have a deadline now, or "".
 func (s *Server) cannotKeep() string {
 	if s.cfg.In1XMode() {
 		return "a drain cannot be kept in 1.x mode"
 	}
-	for _, m := range s.members() {
-		switch {
-		case m.DropsDrains && m.Release == "":
-			return fmt.Sprintf("a drain cannot be kept until %s is started or removed, because it may run an older release", m.Address())
-		case m.DropsDrains:
-			return fmt.Sprintf("a drain cannot be kept while %s runs an older release", m.Address())
-		}
-	}
 	return ""
+}
+
+// coversNewPorts reports whether all nodes would apply the drain of a host to its new ports.
+func (s *Server) coversNewPorts() bool {
+	return !s.cfg.In1XMode() && !slices.ContainsFunc(s.members(), func(m Member) bool { return m.MissesNewPorts })
 }
 
 // keptDrains returns the drains of a service that are kept while their instances are gone.
@@ -75,11 +72,12 @@ func (r *request) listWithOverrides(v *naming.View, page []*naming.Instance, tot
 			IP: in.IP, Port: in.Port, Cluster: in.Cluster, Ephemeral: in.Ephemeral,
 			Healthy: in.Healthy, Enabled: in.Enabled, Weight: in.Weight, Metadata: in.Metadata.Map(),
 		}
-		if o := v.Overrides[in.Addr()]; o != nil {
+		if o := v.OverrideAt(in.Addr()); o != nil {
 			base := in.Base()
 			list[i].Override = overriddenValues(o)
 			list[i].Inferred = o.Guesses.Fields()
-			list[i].KeptUntil = o.KeptAt(time.Now())
+			list[i].KeptUntil = v.KeptUntil(in.Addr(), time.Now())
+			list[i].NewPort = isNewPort(v, in.Addr())
 			list[i].Registered = &adminapi.InstanceValues{Enabled: new(!in.RegisteredOffline()), Weight: &base.Weight, Metadata: base.Metadata.Map()}
 		}
 	}

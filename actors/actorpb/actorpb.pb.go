@@ -304,6 +304,7 @@ type Overlay struct {
 	InheritsEnabled bool                   `protobuf:"varint,6,opt,name=inherits_enabled,json=inheritsEnabled,proto3" json:"inherits_enabled,omitempty"`
 	Guesses         []string               `protobuf:"bytes,7,rep,name=guesses,proto3" json:"guesses,omitempty"`
 	KeptUntil       int64                  `protobuf:"varint,8,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"`
+	WholeHost       bool                   `protobuf:"varint,9,opt,name=whole_host,json=wholeHost,proto3" json:"whole_host,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -392,6 +393,13 @@ func (x *Overlay) GetKeptUntil() int64 {
 		return x.KeptUntil
 	}
 	return 0
+}
+
+func (x *Overlay) GetWholeHost() bool {
+	if x != nil {
+		return x.WholeHost
+	}
+	return false
 }
 
 type Checker struct {
@@ -2240,7 +2248,8 @@ type Patch struct {
 	Metadata      []string               `protobuf:"bytes,5,rep,name=metadata,proto3" json:"metadata,omitempty"`
 	Healthy       *bool                  `protobuf:"varint,6,opt,name=healthy,proto3,oneof" json:"healthy,omitempty"`
 	Guesses       []string               `protobuf:"bytes,7,rep,name=guesses,proto3" json:"guesses,omitempty"`
-	KeptUntil     int64                  `protobuf:"varint,8,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"` // only sent while all members know it
+	KeptUntil     int64                  `protobuf:"varint,8,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"`
+	WholeHost     bool                   `protobuf:"varint,9,opt,name=whole_host,json=wholeHost,proto3" json:"whole_host,omitempty"` // an owner of 0.8.0 drains only the address
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2329,6 +2338,13 @@ func (x *Patch) GetKeptUntil() int64 {
 		return x.KeptUntil
 	}
 	return 0
+}
+
+func (x *Patch) GetWholeHost() bool {
+	if x != nil {
+		return x.WholeHost
+	}
+	return false
 }
 
 type ResetOverride struct {
@@ -5755,7 +5771,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\n" +
 	"precedence\x18\r \x01(\x11R\n" +
 	"precedence\x12%\n" +
-	"\x0eedited_offline\x18\x0e \x01(\bR\reditedOffline\"\x8d\x02\n" +
+	"\x0eedited_offline\x18\x0e \x01(\bR\reditedOffline\"\xac\x02\n" +
 	"\aOverlay\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x16\n" +
 	"\x06weight\x18\x02 \x01(\x01R\x06weight\x12\x18\n" +
@@ -5765,7 +5781,9 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x10inherits_enabled\x18\x06 \x01(\bR\x0finheritsEnabled\x12\x18\n" +
 	"\aguesses\x18\a \x03(\tR\aguesses\x12\x1d\n" +
 	"\n" +
-	"kept_until\x18\b \x01(\x03R\tkeptUntil\"\xba\x01\n" +
+	"kept_until\x18\b \x01(\x03R\tkeptUntil\x12\x1d\n" +
+	"\n" +
+	"whole_host\x18\t \x01(\bR\twholeHost\"\xba\x01\n" +
 	"\aChecker\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x18\n" +
@@ -5910,7 +5928,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x06Update\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x1c\n" +
 	"\tephemeral\x18\x02 \x01(\bR\tephemeral\x120\n" +
-	"\aoverlay\x18\x03 \x01(\v2\x16.nactor.actors.OverlayR\aoverlay\"\xa6\x02\n" +
+	"\aoverlay\x18\x03 \x01(\v2\x16.nactor.actors.OverlayR\aoverlay\"\xc5\x02\n" +
 	"\x05Patch\x12'\n" +
 	"\x04addr\x18\x01 \x01(\v2\x13.nactor.actors.AddrR\x04addr\x12\x1b\n" +
 	"\x06weight\x18\x02 \x01(\x01H\x00R\x06weight\x88\x01\x01\x12\x1d\n" +
@@ -5920,7 +5938,9 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\ahealthy\x18\x06 \x01(\bH\x02R\ahealthy\x88\x01\x01\x12\x18\n" +
 	"\aguesses\x18\a \x03(\tR\aguesses\x12\x1d\n" +
 	"\n" +
-	"kept_until\x18\b \x01(\x03R\tkeptUntilB\t\n" +
+	"kept_until\x18\b \x01(\x03R\tkeptUntil\x12\x1d\n" +
+	"\n" +
+	"whole_host\x18\t \x01(\bR\twholeHostB\t\n" +
 	"\a_weightB\n" +
 	"\n" +
 	"\b_enabledB\n" +

@@ -111,7 +111,8 @@ func toInstances(list []*Instance) []*naming.Instance {
 func fromOverride(a naming.Addr, o *naming.Override) *Overlay {
 	return &Overlay{
 		Addr: FromAddr(a), Weight: o.Weight, Enabled: o.Enabled, Metadata: fromMetadata(o.Metadata),
-		InheritsWeight: o.InheritsWeight, InheritsEnabled: o.InheritsEnabled, Guesses: o.Guesses.Flat(), KeptUntil: o.KeptUntil,
+		InheritsWeight: o.InheritsWeight, InheritsEnabled: o.InheritsEnabled, Guesses: o.Guesses.Flat(),
+		KeptUntil: o.KeptUntil, WholeHost: o.WholeHost,
 	}
 }
 
@@ -119,7 +120,7 @@ func (o *Overlay) naming() *naming.Override {
 	return &naming.Override{
 		Weight: o.GetWeight(), Enabled: o.GetEnabled(), Metadata: toMetadata(o.GetMetadata()),
 		InheritsWeight: o.GetInheritsWeight(), InheritsEnabled: o.GetInheritsEnabled(), Guesses: naming.GuessesOf(o.GetGuesses()),
-		KeptUntil: o.GetKeptUntil(),
+		KeptUntil: o.GetKeptUntil(), WholeHost: o.GetWholeHost(),
 	}
 }
 
@@ -206,9 +207,10 @@ func FromView(v *naming.View) *View {
 
 // Naming returns the view.
 func (v *View) Naming() *naming.View {
+	overrides := toOverrides(v.GetOverlays())
 	return &naming.View{
 		Key: v.GetKey().Naming(), DataModel: naming.DataModel(v.GetStructure()), Meta: v.GetMeta().Naming(),
-		Instances: toInstances(v.GetInstances()), Overrides: toOverrides(v.GetOverlays()),
+		Instances: toInstances(v.GetInstances()), Overrides: overrides, DrainedHosts: naming.DrainedHostsOf(overrides),
 	}
 }
 
@@ -248,7 +250,7 @@ func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.V
 			p.Metadata = fromMetadata(*c.Metadata)
 		}
 		p.Guesses = c.Guesses.Flat()
-		p.KeptUntil = c.KeptUntil
+		p.KeptUntil, p.WholeHost = c.KeptUntil, c.WholeHost
 		out.Command = &Command_Patch{p}
 	case naming.Reset:
 		out.Command = &Command_ResetOverride{&ResetOverride{Addr: FromAddr(c.Addr), OfflineOnly: c.OfflineOnly}}
@@ -324,7 +326,7 @@ func (c *Command) unwrapped() naming.Command {
 	case *Command_Patch:
 		p := naming.Patch{Addr: m.Patch.GetAddr().Naming(), Weight: m.Patch.Weight, Enabled: m.Patch.Enabled, Healthy: m.Patch.Healthy}
 		p.Guesses = naming.GuessesOf(m.Patch.GetGuesses())
-		p.KeptUntil = m.Patch.GetKeptUntil()
+		p.KeptUntil, p.WholeHost = m.Patch.GetKeptUntil(), m.Patch.GetWholeHost()
 		if m.Patch.GetHasMetadata() {
 			md := toMetadata(m.Patch.GetMetadata())
 			p.Metadata = &md

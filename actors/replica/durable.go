@@ -61,6 +61,16 @@ func (s *Views) apply(key naming.Key, records []naming.Record, written uint64) {
 			}
 		}
 	}
+	if len(overridden) > 0 {
+		next.DrainedHosts = naming.DrainedHostsOf(next.Overrides)
+	}
+	if len(overridden) > 0 && !maps.Equal(old.DrainedHosts, next.DrainedHosts) {
+		for _, in := range old.All() {
+			if old.DrainedHosts.Has(in.IP) != next.DrainedHosts.Has(in.IP) {
+				overridden[in.Addr()] = true
+			}
+		}
+	}
 	var put, drop []*naming.Instance
 	for addr, in := range persistent {
 		listed := naming.V1.Lookup(old.All(), addr, false)
@@ -69,7 +79,7 @@ func (s *Views) apply(key naming.Key, records []naming.Record, written uint64) {
 		}
 		switch {
 		case in != nil:
-			visible := applyHealth(next.Meta, listed, next.Overrides[addr].Apply(in), written)
+			visible := applyHealth(next.Meta, listed, next.OverrideAt(addr).Apply(in), written)
 			sh.sum += checksum(visible)
 			put = append(put, visible)
 		case listed != nil:
@@ -83,7 +93,7 @@ func (s *Views) apply(key naming.Key, records []naming.Record, written uint64) {
 	for addr := range overridden { // rebuild the instances whose override changed
 		for _, listed := range naming.AtHost(old.All(), addr.IP, addr.Port) {
 			if _, written := persistent[addr]; listed.Cluster == addr.Cluster && (listed.Ephemeral || !written) {
-				put = append(put, rebuild(listed, listed.Base(), next.Overrides[addr]))
+				put = append(put, rebuild(listed, listed.Base(), next.OverrideAt(addr)))
 			}
 		}
 	}
@@ -124,7 +134,7 @@ func (s *Views) Load(saved naming.Saved) {
 				sh.sum += checksum(listed)
 				base = saved.Base()
 			}
-			put = append(put, rebuild(listed, base, next.Overrides[listed.Addr()]))
+			put = append(put, rebuild(listed, base, next.OverrideAt(listed.Addr())))
 		}
 		next.Publications = e.view.Publications
 		next.SetInstances(splice(next.All(), put, nil))

@@ -394,3 +394,27 @@ func TestBookkeeping(t *testing.T) {
 		})
 	})
 }
+
+// The owner stores an override for a new port only later, and callers must never get it meanwhile.
+func TestDrainOfHostHoldsBackNewPort(t *testing.T) {
+	r := newRig(naming.V2)
+	old := naming.Addr{IP: "1", Port: 79, Cluster: "a"}
+	drain := naming.Record{Kind: naming.RecordOverride, Key: key, Addr: old, Override: &naming.Override{KeptUntil: 1, WholeHost: true}}
+	want := func(when string, online int) {
+		t.Helper()
+		if got := r.View(key).Select(nil, false).Instances; len(got) != online {
+			t.Errorf("%s: callers get %d instances, want %d", when, len(got), online)
+		}
+	}
+	r.Apply([]naming.Record{drain})
+	r.merge(FromOwner, ephemeral("1", "a", 1).Registration(), ephemeral("2", "a", 1).Registration())
+	want("after a registration", 1)
+	published := ephemeral("1", "a", 2)
+	published.Port = 81
+	r.merge(FromOwner, naming.NewPublication(&naming.Client{ID: "c", Node: "n"}, published.Version, []*naming.Instance{published}).Registration())
+	want("after a publication", 1)
+	r.Apply([]naming.Record{deleted(drain)})
+	want("after the undrain", 3)
+	r.Load(naming.Saved{Key: key, Overrides: map[naming.Addr]*naming.Override{old: drain.Override}})
+	want("after a snapshot with the drain", 1)
+}

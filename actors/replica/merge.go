@@ -407,7 +407,7 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 	if base == nil { // r carries only a health state
 		base = listed.Base()
 	}
-	visible := m.view.Overrides[r.Addr].Apply(base)
+	visible := m.view.OverrideAt(r.Addr).Apply(base)
 	healthy, late, clock := r.Health < naming.Unhealthy, r.Health == naming.Late, visible.Clock
 	if listed != nil && (listed.Client == nil) == (visible.Client == nil) {
 		clock = listed.Clock // the grain reads it, and may not have seen this registration yet
@@ -429,7 +429,7 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 
 // shallowCopy returns a copy of a view without its instances and cached renderings.
 func shallowCopy(v *naming.View) *naming.View {
-	return &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, Publications: v.Publications}
+	return &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, DrainedHosts: v.DrainedHosts, Publications: v.Publications}
 }
 
 // splice returns old without drop and with put, whose elements replace those at the same address.

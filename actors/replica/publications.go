@@ -109,7 +109,7 @@ func (m *merger) replace(old, p *naming.Publication) {
 	}
 	for _, in := range p.Instances {
 		m.sum += checksum(in)
-		m.put = append(m.put, m.view.Overrides[in.Addr()].Apply(in))
+		m.put = append(m.put, m.view.OverrideAt(in.Addr()).Apply(in))
 	}
 }
 

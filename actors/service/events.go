@@ -26,6 +26,13 @@ func (g *ServiceGrain) recordStep(c *call, cmd naming.Command, e naming.Effects,
 		touches = appendTouches(touches, event)
 	}
 	list := g.host.appendEvents(make([]events.Event, 0, 1), g.entry.key, touches, g.state.Instances(), cmd, origin)
+	for i := range list {
+		e := &list[i]
+		if e.Kind == events.InstanceRegistered && g.state.Drained(naming.Addr{IP: e.IP, Port: e.Port, Cluster: e.Cluster}) {
+			e.Details = orNew(e.Details)
+			e.Drained = true
+		}
+	}
 	if held {
 		c.uncommitted = append(c.uncommitted, list...)
 		return

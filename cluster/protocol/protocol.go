@@ -11,6 +11,7 @@
 //	     remote nodes own no services; a node relays raft connections, and transfers leadership on request
 //	8    0.8.0: a node acknowledges a raft request while it arrives, and announces revocations of config listeners;
 //	     an owner keeps a drain until its deadline
+//	9    0.9.0: the drain of a host covers its new ports
 //
 // # Adding or changing a message
 //
@@ -40,8 +41,8 @@ import (
 )
 
 // spoken is the range of versions that this binary supports. Tests simulate a later release by
-// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=9-10'.
-var spoken = "5-8"
+// overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=10-11'.
+var spoken = "5-9"
 
 // ConfirmsConfigs is the version from which a node answers ConfigsVisibleQuery.
 const ConfirmsConfigs = 6
@@ -59,8 +60,8 @@ const RaftAcks = 8
 // Revocations is the version from which a node knows ListenRevocations.
 const Revocations = 8
 
-// KeepsDrains is the version from which an owner honors the deadline of an override.
-const KeepsDrains = 8
+// DrainsHosts is the version from which a node applies the drain of a host to the host's new ports.
+const DrainsHosts = 9
 
 // OldestRelease is the oldest release that has a version in common with this binary.
 const OldestRelease = "0.4.0"

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
@@ -8,9 +9,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"nactor/cmd/nactor/cli/clitest"
 	"nactor/cmd/nactor/exit"
+	"nactor/internal/adminapi"
 	"nactor/internal/settings"
 	"nactor/test/harness/proctest"
 )
@@ -69,8 +72,8 @@ func TestDrain(t *testing.T) {
 	}
 	hasStaleNode := rewriting(`"filtered"`, `"staleNodes":["127.0.0.9:8848"],$0`)
 	hasDownNode := rewriting(`"filtered"`, `"downNodes":["127.0.0.9:8848"],$0`)
-	hidesOverrides := rewriting(`"(absent|drained)"`, `"unknown"`) // as 0.6.0 does
-	cannotKeep := rewriting(`"canKeep"`, `"unknown"`)              // as 0.7.0 does
+	in1XMode := rewriting(`"canKeep":true`, `"canKeep":false,"cannotKeep":"not in 1.x mode"`)
+	hasOlderNode := rewriting(`"coversNewPorts":true`, `"coversNewPorts":false`)
 
 	for _, step := range []struct {
 		server, line string
@@ -81,17 +84,18 @@ func TestDrain(t *testing.T) {
 		{addr, "drain 127.0.0.5", exit.Conflict, "prod 127.0.0.5:80 DEFAULT take offline: LAST", "cart orders solo"},
 		{addr, "drain 127.0.0.5 --force --dry-run", exit.OK, "registers later are not covered", "cart orders solo"},
 		{failsCart.URL, "drain 127.0.0.5 -n public", exit.Partial, "1 of 2 instances.\nLeft: cart", "cart solo"},
-		{addr, "drain 127.0.0.5 --namespace=", exit.OK, "already offline", "solo"},
-		{hidesOverrides, "undrain 127.0.0.5 -n public", exit.OK, "run: nactor instance reset", "cart orders solo"},
+		{addr, "drain 127.0.0.5 --namespace=", exit.OK, "pass --keep 1m", "solo"},
+		{addr, "undrain 127.0.0.5 -n public", exit.OK, "available in all its services", "cart orders solo"},
+		{in1XMode, "drain 127.0.0.5 -n public --keep 1m", exit.OK, "online as soon as it registers again", "solo"},
+		{hasOlderNode, "drain 127.0.0.5 -n public", exit.OK, "New ports of the host are not covered", "solo"},
 		{hasDownNode, "drain 127.0.0.5 -n public", exit.OK, "Unreachable nodes: 127.0.0.9:8848", "solo"},
 		{hasDownNode, "drain 127.0.0.5 -n public --json", exit.OK, `"downNodes":["127.0.0.9:8848"]`, "solo"},
 		{hasStaleNode, "drain 127.0.0.5 -n public", exit.Partial, "the clients of 127.0.0.9:8848 may not see", "solo"},
 		{addr, "drain 127.0.0.50", exit.Conflict, "add --force", "solo"},
 		{addr, "drain 127.0.0.5:80 --force --json", exit.OK, `"last":true,"changed":true`, ""},
-		{cannotKeep, "drain 127.0.0.5 --keep 1h", exit.Conflict, "runs an older release, so nothing was changed", ""},
+		{in1XMode, "drain 127.0.0.5 --keep 1h", exit.Conflict, "not in 1.x mode, so nothing was changed", ""},
 		{addr, "drain 127.0.0.5 --keep 0", exit.Usage, "not between a second and a year", ""},
 		{addr, "drain 127.0.0.5 --keep 1h", exit.OK, "DEFAULT keep offline", ""},
-		{addr, "drain 127.0.0.5", exit.OK, "already offline, kept until", ""},
 		{addr, "undrain 127.0.0.5 --dry-run", exit.OK, "solo DEFAULT_GROUP prod 127.0.0.5:80 DEFAULT bring online", ""},
 		{addr, "undrain 127.0.0.5", exit.OK, "Now online: 3 of 3", "cart orders solo"},
 		{addr, "drain 127.0.0.5:81 --json", exit.NotFound, `{"instances":[],"in1xMode":false,"filtered":false}`, "cart orders solo"},
@@ -117,52 +121,73 @@ func TestMaintenance(t *testing.T) {
 	addr := startServer(t, settings.Options{Mode: "standalone", Set: []string{
 		"server.port=0", "server.address=127.0.0.1", "nactor.admission.enabled=false",
 	}})
-	const instance = "/nacos/v1/ns/instance?serviceName=cart&ip=127.0.0.5&port=80&"
-	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: addr})
-	oldOwner := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodDelete {
-			http.Error(w, "upgrade it", http.StatusBadRequest)
-			return
-		}
-		if r.URL.Query().Get("enabled") == "false" {
-			return // it sees no change
-		}
-		proxy.ServeHTTP(w, r)
-	}))
-	defer oldOwner.Close()
+	const instance = "/nacos/v1/ns/instance?serviceName=cart&ip=127.0.0.5&"
 	for _, step := range []struct {
-		request, server, line string
-		code                  int
-		text                  string
+		request, line string
+		code          int
+		text          string
 	}{
-		{"POST enabled=false", addr, "instance drain 127.0.0.5", exit.OK, "keep offline"},
-		{"", addr, "instance undrain 127.0.0.5", exit.OK, "Now online: 0 of 1"},
-		{"", addr, "instance drain 127.0.0.5", exit.OK, "keep offline"},
-		{"", oldOwner.URL, "instance undrain 127.0.0.5", exit.Partial, "upgrade it"},
-		{"POST weight=2", addr, "service show cart", exit.OK, "offline DEFAULT 2 ephemeral"},
-		{"PATCH weight=7", addr, "service show cart", exit.OK, "offline (registered: online), weight 7 (registered: 2)"},
-		{"", oldOwner.URL, "instance undrain 127.0.0.5", exit.OK, "run: nactor instance reset 127.0.0.5"},
-		{"", addr, "instance drain 127.0.0.5 --force", exit.OK, "take offline"},
-		{"DELETE", addr, "instance undrain 127.0.0.5", exit.OK, "end the drain: not running"},
-		{"POST", addr, "service show cart", exit.OK, "healthy DEFAULT 7"},
-		{"POST enabled=false", addr, "instance undrain 127.0.0.5", exit.Partial, "no drain to end"},
-		{"", oldOwner.URL, "instance drain 127.0.0.5", exit.Partial, "can still go online"},
-		{"", addr, "instance undrain 127.0.0.5 --force", exit.OK, "Now online: 1 of 1"},
-		{"", addr, "instance reset 127.0.0.5", exit.Conflict, "ends its traffic: LAST"},
-		{"POST", addr, "instance reset cart 127.0.0.5 -g OTHER", exit.NotFound, "OTHER@@cart"},
-		{"", addr, "instance reset cart 127.0.0.5:80", exit.OK, "Now as registered: 1 of 1"},
-		{"", addr, "service show cart", exit.OK, "METADATA\n127.0.0.5:80 healthy DEFAULT 1"},
-		{"DELETE", addr, "instance undrain 127.0.0.5", exit.OK, "Nothing to change"},
-		{"", addr, "instance undrain 127.0.0.5:81", exit.NotFound, "check the address"},
+		{"POST port=80&enabled=false", "instance drain 127.0.0.5", exit.OK, "keep offline"},
+		{"", "instance undrain 127.0.0.5 --wait 0", exit.OK, "Now online: 0 of 1"},
+		{"", "instance drain 127.0.0.5", exit.OK, "keep offline"},
+		{"POST port=80&weight=2", "service show cart", exit.OK, "offline DEFAULT 2 ephemeral"},
+		{"PATCH port=80&weight=7", "service show cart", exit.OK, "offline (registered: online), weight 7 (registered: 2); kept until"},
+		{"DELETE port=80", "service show cart", exit.OK, "127.0.0.5:80 is not running, and its drain is kept until"},
+		{"POST port=81", "service show cart", exit.OK, "offline (registered: online); its host is drained"},
+		{"", "instance drain 127.0.0.5", exit.OK, "already offline, at a new port"},
+		{"DELETE port=81", "instance undrain 127.0.0.5 --wait 0", exit.OK, "end the drain: not running"},
+		{"POST port=80", "service show cart", exit.OK, "healthy DEFAULT 7"},
+		{"POST port=80&enabled=false", "instance undrain 127.0.0.5 --wait 0", exit.Partial, "no drain to end"},
+		{"", "instance undrain 127.0.0.5 --force", exit.OK, "Now online: 1 of 1"},
+		{"", "instance reset 127.0.0.5", exit.Conflict, "ends its traffic: LAST"},
+		{"POST port=80", "instance reset cart 127.0.0.5 -g OTHER", exit.NotFound, "OTHER@@cart"},
+		{"", "instance reset cart 127.0.0.5:80", exit.OK, "Now as registered: 1 of 1"},
+		{"", "service show cart", exit.OK, "METADATA\n127.0.0.5:80 healthy DEFAULT 1"},
+		{"DELETE port=80", "instance undrain 127.0.0.5 --wait 0", exit.OK, "Nothing to change"},
+		{"", "instance undrain 127.0.0.5:82", exit.NotFound, "has an instance at 127.0.0.5:82"},
+		{"", "events --kind instance.registered", exit.OK, "a drain keeps it offline until nactor instance undrain 127.0.0.5"},
+		{"POST port=1&ephemeral=false", "service show cart", exit.OK, "127.0.0.5:1 healthy (not checked)"},
+		{"", "service show cart", exit.OK, "Not checked: loopback addresses"},
 	} {
 		if method, params, _ := strings.Cut(step.request, " "); method != "" {
 			if err := proctest.OK(proctest.Send(addr, "", method, instance+params, "")); err != nil {
 				t.Fatal(err)
 			}
 		}
-		code, stdout, stderr := runCLI(strings.Fields(step.line + " --server " + step.server)...)
+		code, stdout, stderr := runCLI(strings.Fields(step.line + " --server " + addr)...)
 		if code != step.code || !strings.Contains(clitest.Squeeze(stdout+stderr), step.text) {
 			t.Fatalf("%s, %s: got exit code %d, want %d and %q in:\n%s%s", step.request, step.line, code, step.code, step.text, stdout, stderr)
+		}
+	}
+}
+
+func TestDrainIsKeptForAWeek(t *testing.T) {
+	addr := startServer(t, settings.Options{Mode: "standalone", Set: []string{"server.port=0", "server.address=127.0.0.1"}})
+	if err := proctest.OK(proctest.Send(addr, "", "POST", "/nacos/v1/ns/instance?serviceName=cart&ip=127.0.0.5&port=80&ephemeral=false", "")); err != nil {
+		t.Fatal(err)
+	}
+	const week = 7 * 24 * time.Hour
+	for _, step := range []struct {
+		line string
+		kept time.Duration
+	}{
+		{"offline cart 127.0.0.5", 0},
+		{"drain 127.0.0.5", week},
+		{"drain 127.0.0.5 --keep 1h", time.Hour},
+		{"drain 127.0.0.5:80", week},
+		{"drain 127.0.0.5 --keep 336h", 2 * week},
+		{"drain 127.0.0.5", 2 * week},
+	} {
+		if code, _, stderr := runCLI(strings.Fields("instance " + step.line + " --force --server " + addr)...); code != exit.OK {
+			t.Fatalf("%s: exit code %d: %s", step.line, code, stderr)
+		}
+		_, stdout, _ := runCLI("service", "show", "cart", "--json", "--server", addr)
+		var list []adminapi.Instance
+		if err := json.Unmarshal([]byte(stdout), &list); err != nil {
+			t.Fatal(err)
+		}
+		if kept := max(time.Until(time.UnixMilli(list[0].KeptUntil)), 0).Round(time.Hour); kept != step.kept {
+			t.Errorf("%s: kept for %s, want %s", step.line, kept, step.kept)
 		}
 	}
 }

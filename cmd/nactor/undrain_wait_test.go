@@ -31,7 +31,7 @@ func TestUndrainWait(t *testing.T) {
 	unready := serve(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) })
 
 	// A step is a command, or a request such as "POST a 80 weight=0" for the host's instance in the service a.
-	const drain, online = "drain --force", "available in all its services"
+	const drain, undrain, online = "drain --force", "undrain --wait 0", "available in all its services"
 	host := 0
 	for name, tt := range map[string]struct {
 		before       []string
@@ -56,14 +56,18 @@ func TestUndrainWait(t *testing.T) {
 			before: []string{"POST a 80", "POST a 81", drain, "DELETE a 81"}, code: exit.Partial, text: "a: 1 of 2 instances run",
 		},
 		"one service is back, and no override is left": {
-			before: []string{"POST a 80", "POST b 80", drain, "DELETE b 80", "undrain"}, code: exit.Partial, text: "b: 0 of 1 instances run",
+			before: []string{"POST a 80", "POST b 80", drain, "DELETE b 80", undrain}, code: exit.Partial, text: "b: 0 of 1 instances run",
 		},
 		"one service has crashed after its start": {
-			before: []string{"POST a 80", "POST b 80", drain, "DELETE b 80", "POST b 80", "DELETE b 80", "undrain"}, code: exit.Partial, text: "b: 0 of 1",
+			before: []string{"POST a 80", "POST b 80", drain, "DELETE b 80", "POST b 80", "DELETE b 80", undrain}, code: exit.Partial, text: "b: 0 of 1",
 		},
-		"a service was gone before the drain": {before: []string{"POST a 80", "POST b 80", drain, "DELETE b 80", "undrain", drain}, text: online},
-		"a service was removed afterwards":    {before: []string{"POST a 80", "POST b 80", drain, "undrain", "DELETE b 80"}, text: online},
+		"a service was gone before the drain": {before: []string{"POST a 80", "POST b 80", drain, "DELETE b 80", undrain, drain}, text: online},
+		"a service was removed afterwards":    {before: []string{"POST a 80", "POST b 80", drain, undrain, "DELETE b 80"}, text: online},
 		"back at another port":                {before: []string{"POST a 80", drain, "DELETE a 80", "POST a 81"}, text: online},
+		"drained again at another port":       {before: []string{"POST a 80", drain, "DELETE a 80", "POST a 81", drain}, text: online},
+		"one of two is back at another port": {
+			before: []string{"POST a 80", "POST a 81", drain, "DELETE a 80", "DELETE a 81", "POST a 82"}, code: exit.Partial, text: "a: 1 of 2",
+		},
 		"starts meanwhile": {
 			before: []string{"POST a 80", drain, "DELETE a 80"}, during: []string{"POST a 80"},
 			flags: "--json --wait 1m", text: `"enabled":true,"writable":true,"absent":false`,
@@ -84,7 +88,7 @@ func TestUndrainWait(t *testing.T) {
 		"a node lags":               {before: []string{"POST a 80"}, node: lagging, code: exit.Partial, text: "on the node " + lagging},
 		"a node is unready":         {before: []string{"POST a 80"}, node: unready, text: "could not be queried from here: " + unready},
 		"a negative duration":       {flags: "--wait -1s", code: exit.Usage, text: "negative"},
-		"a dry run":                 {flags: "--dry-run", code: exit.Usage, text: "--dry-run"},
+		"a dry run":                 {before: []string{"POST a 80", drain, "DELETE a 80"}, flags: "--dry-run --wait 1h", text: "Nothing was changed"},
 	} {
 		host++
 		ip := fmt.Sprint("127.0.1.", host)
@@ -129,7 +133,7 @@ func TestUndrainWait(t *testing.T) {
 				}
 				direct.ServeHTTP(w, r)
 			})
-			line := "instance undrain " + ip + " --server " + server + " --wait 0 " + tt.flags
+			line := "instance undrain " + ip + " --server " + server + " --wait 1ns " + tt.flags
 			code, stdout, stderr := runCLI(strings.Fields(line)...)
 			if code != tt.code || !strings.Contains(clitest.Squeeze(stdout+stderr), tt.text) {
 				t.Errorf("got exit code %d, want %d and %q in:\n%s%s", code, tt.code, tt.text, stdout, stderr)

@@ -89,7 +89,6 @@ func (b *Members) Members() []http.Member {
 		}
 		m := memberAt(addr, nodestate.Down)
 		removed := dir.Removals.All().HasAddress(addr) && !dir.Java.Reused(addr)
-		m.DropsDrains = b.hasVoterAt(addr)
 		m.Removed = removed && !b.hasVoterAt(addr) // a successor may be down too
 		if !replaced || !removed {
 			add(m)
@@ -97,9 +96,7 @@ func (b *Members) Members() []http.Member {
 	}
 	for _, v := range dir.Raft.Peers() {
 		if ms.Find(v.ID) == nil && !dir.Removals.Has(v.ID) {
-			m := memberAt(dir.List.HTTPAddr(v.Addr), nodestate.Down)
-			m.DropsDrains = true
-			add(m)
+			add(memberAt(dir.List.HTTPAddr(v.Addr), nodestate.Down))
 		}
 	}
 	return out
@@ -234,7 +231,7 @@ func nactorMember(m *cluster.Member) http.Member {
 		LastRefresh:    seen,
 		ReadyToUpgrade: ready,
 		Remote:         m.Remote,
-		DropsDrains:    m.Protocols.Last < protocol.KeepsDrains,
+		MissesNewPorts: m.Protocols.Last < protocol.DrainsHosts,
 		GRPC:           !switchover.Is1X(m.Version),
 	}
 }

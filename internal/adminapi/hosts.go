@@ -21,6 +21,8 @@ type HostInstance struct {
 	NeedsOverride     bool `json:"needsOverride"`     // it would be unavailable without its override
 
 	KeptUntil int64 `json:"keptUntil,omitempty"` // Unix time in ms until which its drain outlives it
+	WholeHost bool  `json:"wholeHost,omitempty"` // its drain covers the host's other ports in the service
+	NewPort   bool  `json:"newPort,omitempty"`   // such a drain of another instance keeps it offline
 
 	// Only for a healthy instance that has sent heartbeats regularly.
 	SilentMillis     int64 `json:"silentMillis,omitempty"` // since the last one

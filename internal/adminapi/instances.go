@@ -20,6 +20,11 @@ type Instance struct {
 	Inferred []string `json:"inferred,omitempty"`
 	// KeptUntil is the Unix time in ms until which its drain outlives it.
 	KeptUntil int64 `json:"keptUntil,omitempty"`
+	// NewPort means that it is offline because its host was drained before it registered.
+	NewPort bool `json:"newPort,omitempty"`
+	// NotChecked is why the server does not check the health of a persistent instance. Only the
+	// command line sets it.
+	NotChecked string `json:"notChecked,omitempty"`
 }
 
 // InstanceValues are the fields of an instance that can be overridden. Nil ones are not set.

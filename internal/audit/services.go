@@ -119,6 +119,9 @@ func (a Action) withInstance(p naming.Patch) Action {
 	if p.KeptUntil != 0 {
 		a = a.With("keptUntil", time.UnixMilli(p.KeptUntil).UTC().Format(time.RFC3339))
 	}
+	if p.WholeHost {
+		a = a.WithBool("wholeHost", true)
+	}
 	if p.Weight != nil {
 		a = a.WithFloat("weight", *p.Weight)
 	}

@@ -301,8 +301,9 @@ type Instance struct {
 	InheritsEnabled bool `json:"inheritsEnabled,omitempty"`
 	// Of an override: see [naming.Guesses.Flat].
 	Guesses []string `json:"guesses,omitempty"`
-	// Of an override: see [naming.Override.KeptUntil].
+	// Of an override: see [naming.Override.KeptUntil] and [naming.Override.WholeHost].
 	KeptUntil int64 `json:"keptUntil,omitempty"`
+	WholeHost bool  `json:"wholeHost,omitempty"`
 
 	// Of a persistent instance with an override: the two parts that make up the values above.
 	Registered *Instance `json:"registered,omitempty"`
@@ -320,7 +321,8 @@ func overrideOf(a naming.Addr, o *naming.Override) Instance {
 	return Instance{
 		IP: a.IP, Port: a.Port, Cluster: a.Cluster,
 		Weight: o.Weight, Enabled: o.Enabled, Metadata: metadataMap(o.Metadata),
-		InheritsWeight: o.InheritsWeight, InheritsEnabled: o.InheritsEnabled, Guesses: o.Guesses.Flat(), KeptUntil: o.KeptUntil,
+		InheritsWeight: o.InheritsWeight, InheritsEnabled: o.InheritsEnabled, Guesses: o.Guesses.Flat(),
+		KeptUntil: o.KeptUntil, WholeHost: o.WholeHost,
 	}
 }
 
@@ -329,7 +331,7 @@ func (i Instance) AsOverride() naming.Override {
 	return naming.Override{
 		Weight: i.Weight, Enabled: i.Enabled, Metadata: naming.MetadataOf(i.Metadata),
 		InheritsWeight: i.InheritsWeight, InheritsEnabled: i.InheritsEnabled, Guesses: naming.GuessesOf(i.Guesses),
-		KeptUntil: i.KeptUntil,
+		KeptUntil: i.KeptUntil, WholeHost: i.WholeHost,
 	}
 }
 

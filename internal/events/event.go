@@ -46,6 +46,7 @@ type Details struct {
 	Changed        []string `json:"changed,omitempty"` // "weight", "metadata"
 	Weight         *float64 `json:"weight,omitempty"`
 	PreviousWeight *float64 `json:"previousWeight,omitempty"`
+	Drained        bool     `json:"drained,omitempty"` // a drain keeps the new instance offline
 
 	MD5         string `json:"md5,omitempty"`
 	PreviousMD5 string `json:"previousMd5,omitempty"`

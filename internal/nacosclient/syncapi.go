@@ -81,8 +81,10 @@ func (s *SyncAPI) RemoveNamespace(ctx context.Context, id string) error {
 	return s.acknowledged(s.c.Send(ctx, http.MethodDelete, path, url.Values{"namespaceId": {id}}))
 }
 
-// acknowledged checks the response to a write. Nacos reports some failures with status 200.
-func (s *SyncAPI) acknowledged(body []byte, err error) error {
+func (s *SyncAPI) acknowledged(body []byte, err error) error { return s.c.Acknowledged(body, err) }
+
+// Acknowledged checks the response to a write. Nacos reports some failures with status 200.
+func (c *Client) Acknowledged(body []byte, err error) error {
 	if err != nil {
 		return err
 	}
@@ -96,7 +98,7 @@ func (s *SyncAPI) acknowledged(body []byte, err error) error {
 		rejected = errorCode || resp.Data == false
 	}
 	if rejected {
-		return &StatusError{Server: s.c.name, Status: http.StatusOK, Code: resp.Code, Reason: "but it rejected the write: " + reason(body)}
+		return &StatusError{Server: c.name, Status: http.StatusOK, Code: resp.Code, Reason: "but it rejected the write: " + reason(body)}
 	}
 	return nil
 }

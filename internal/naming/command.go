@@ -60,6 +60,8 @@ type Patch struct {
 	Guesses Guesses
 	// KeptUntil, unless 0, sets [Override.KeptUntil]. If the instance has gone, its offline override will do.
 	KeptUntil int64
+	// WholeHost, with KeptUntil, sets [Override.WholeHost].
+	WholeHost bool
 }
 
 // Reset removes the override of an address (DELETE /instance/override). Neither need exist.

@@ -29,7 +29,7 @@ func (v *View) As(s DataModel) *View {
 	}
 	out := &View{
 		Key: v.Key, Revision: v.Revision, DataModel: s, Meta: v.Meta, Overrides: v.Overrides, Publications: v.Publications,
-		Instances: v.Instances,
+		Instances: v.Instances, DrainedHosts: v.DrainedHosts,
 	}
 	if v.SharesHost() {
 		out.SetInstances(v.all)

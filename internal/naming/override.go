@@ -23,6 +23,8 @@ type Override struct {
 
 	// KeptUntil is the Unix time in ms until which an offline override outlives its instance, or 0.
 	KeptUntil int64
+	// WholeHost means that a kept override also keeps the service's other addresses at its IP offline.
+	WholeHost bool
 }
 
 // MaxKeep limits how far ahead [Override.KeptUntil] may be set.
@@ -78,5 +80,6 @@ func (o *Override) Same(p *Override) bool {
 		return o == p
 	}
 	sameFields := o.InheritsWeight == p.InheritsWeight && o.InheritsEnabled == p.InheritsEnabled && slices.Equal(o.Guesses, p.Guesses)
-	return sameFields && o.KeptUntil == p.KeptUntil && o.Weight == p.Weight && o.Enabled == p.Enabled && o.Metadata.Equal(p.Metadata)
+	sameDrain := o.KeptUntil == p.KeptUntil && o.WholeHost == p.WholeHost
+	return sameFields && sameDrain && o.Weight == p.Weight && o.Enabled == p.Enabled && o.Metadata.Equal(p.Metadata)
 }

@@ -56,10 +56,10 @@ type Saved struct {
 func (s Saved) View(model DataModel) *View {
 	v := &View{Key: s.Key, DataModel: model, Meta: s.Meta, Instances: make([]*Instance, 0, len(s.Instances))}
 	if len(s.Overrides) > 0 {
-		v.Overrides = s.Overrides
+		v.Overrides, v.DrainedHosts = s.Overrides, DrainedHostsOf(s.Overrides)
 	}
 	for _, in := range s.Instances {
-		v.Instances = append(v.Instances, s.Overrides[in.Addr()].Apply(in))
+		v.Instances = append(v.Instances, v.OverrideAt(in.Addr()).Apply(in))
 	}
 	slices.SortFunc(v.Instances, (*Instance).Compare)
 	v.SetInstances(v.Instances)

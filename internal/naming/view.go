@@ -20,6 +20,7 @@ type View struct {
 	Instances   []*Instance        // the listed ones, sorted by address; see [View.All]
 	Overrides   map[Addr]*Override // including those of removed instances
 
+	DrainedHosts DrainedHosts // of Overrides
 	Publications Publications
 	all          []*Instance // nil unless instances share an ip:port
 

@@ -28,7 +28,7 @@ func TestEditByOldReleaseVoidsGuesses(t *testing.T) {
 }
 
 func TestEditByOldReleaseVoidsDeadline(t *testing.T) {
-	kept := naming.Override{Weight: 1, InheritsWeight: true, KeptUntil: 1234}
+	kept := naming.Override{Weight: 1, InheritsWeight: true, KeptUntil: 1234, WholeHost: true}
 	stored := fromOverride(&kept)
 	if got := stored.override(); !got.Same(&kept) {
 		t.Errorf("got %+v, want %+v", got, kept)

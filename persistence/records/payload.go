@@ -61,8 +61,9 @@ type (
 	}
 	// Like an inferredRecord, a keptRecord is void once 0.7.0 has changed the override.
 	keptRecord struct {
-		Until int64          `json:"until"`
-		For   inheritsRecord `json:"for"`
+		Until     int64          `json:"until"`
+		WholeHost bool           `json:"wholeHost,omitempty"`
+		For       inheritsRecord `json:"for"`
 	}
 	// 0.7.0 preserves an inferredRecord when an operator edits the override. So it counts only while
 	// For equals the override's inheritsRecord, which covers all that 0.7.0 writes.
@@ -208,7 +209,7 @@ func fromOverride(o *naming.Override) overrideRecord {
 		r.Inferred = inferredRecord{Guesses: o.Guesses.Flat(), For: inheritsOf(o)}
 	}
 	if o.KeptUntil != 0 {
-		r.Kept = keptRecord{Until: o.KeptUntil, For: inheritsOf(o)}
+		r.Kept = keptRecord{Until: o.KeptUntil, WholeHost: o.WholeHost, For: inheritsOf(o)}
 	}
 	return r
 }
@@ -227,7 +228,7 @@ func (r overrideRecord) override() *naming.Override {
 		o.Guesses = naming.GuessesOf(r.Inferred.Guesses)
 	}
 	if r.Kept.For == inheritsOf(o) {
-		o.KeptUntil = r.Kept.Until
+		o.KeptUntil, o.WholeHost = r.Kept.Until, r.Kept.WholeHost
 	}
 	return o
 }

@@ -168,7 +168,7 @@ register 10.0.0.6
 examples 'nactor (service|instance) ' service-discovery.md | operate
 
 step "a kept drain outlasts its instances and a restart of all nodes"
-on 1 target/nactor instance drain 10.0.0.5 --keep 1h >commands.out
+on 1 target/nactor instance drain 10.0.0.5 >commands.out
 register 10.0.0.5 DELETE
 for i in 1 2 3; do on $i sh bin/shutdown.sh >$i.out 2>&1; done
 for i in 1 2 3; do
@@ -177,7 +177,7 @@ for i in 1 2 3; do
 done
 for i in 1 2 3; do wait "${starts[i]}"; done
 nactor service show orders -g SHOP --server https://10.0.0.2:8848 | grep '^10.0.0.5:8080 is not running, and its drain is kept until' >commands.out
-on 1 target/nactor instance undrain 10.0.0.5 >commands.out
+on 1 target/nactor instance undrain 10.0.0.5 --wait 0 >commands.out
 
 step "the crontab of the backup guide, without a saved login"
 mount -t tmpfs tmpfs /srv

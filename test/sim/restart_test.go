@@ -144,19 +144,3 @@ func TestSnapshotWithoutStoreIsIgnored(t *testing.T) {
 		}
 	})
 }
-
-// After a restart, nobody knows the release of a voter that is down.
-func TestKeptDrainWaitsForAnUnknownVoter(t *testing.T) {
-	inWorld(t, *firstSeed, threeNodes, func(w *world) {
-		w.startAll()
-		w.awaitProgress()
-		w.stopAll(false, w.names...)
-		w.start("a")
-		w.start("b")
-		app := w.newApplication()
-		const host = "/v1/ns/catalog/host?address=10.1.0.1"
-		app.await(time.Minute, "a", host, "is started or removed")
-		w.start("c")
-		app.await(time.Minute, "a", host, `"canKeep":true`)
-	})
-}

@@ -353,9 +353,11 @@ func (p *restorer) overrides(
 		want, addr := o.AsOverride(), in.Addr()
 		if v != nil && v.Overrides[addr] != nil {
 			have := v.Overrides[addr].Inherit(want.Weight, want.Enabled)
-			if want.KeptUntil == 0 { // the update would not change it
+			// The update would neither end the deadline of a drain, nor narrow the drain.
+			if want.KeptUntil == 0 {
 				have.KeptUntil = 0
 			}
+			have.WholeHost = have.WholeHost && want.WholeHost
 			if have.Same(&want) || !p.conflict("ephemeral instance %s:%d has a different override", in.IP, in.Port) {
 				continue
 			}

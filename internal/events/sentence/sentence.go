@@ -74,6 +74,9 @@ func Of(e events.Event) string {
 	if name := resourceName(e.Resource); name != "" {
 		text = name + ": " + text
 	}
+	if e.Drained {
+		text += "; a drain keeps it offline until nactor instance undrain " + e.IP + " (if nobody undrains this address, drain with --keep 1m)"
+	}
 	switch e.Availability {
 	case events.Lost:
 		text += "; no instance is available now"

@@ -62,10 +62,15 @@ func (c *Client) form(ctx context.Context, method, path string, values url.Value
 	return body, c.WithLoginHint(err)
 }
 
+// written returns the error of a write, also if the server reports it with status 200.
+func (c *Client) written(body []byte, err error) error {
+	return c.WithLoginHint(c.Acknowledged(body, err))
+}
+
 // postForData sends a form, and decodes the data in the response.
 func (c *Client) postForData(ctx context.Context, path string, values url.Values, data any) error {
-	body, err := c.form(ctx, http.MethodPost, path, values)
-	if err != nil {
+	body, err := c.Form(ctx, http.MethodPost, path, values)
+	if err := c.written(body, err); err != nil {
 		return err
 	}
 	return json.Unmarshal(body, &struct{ Data any }{data})

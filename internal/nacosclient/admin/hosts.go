@@ -13,13 +13,15 @@ import (
 // Host is what is registered at an address.
 type Host struct {
 	Instances  []adminapi.HostInstance
-	Absent     []adminapi.HostInstance // overrides whose instances have gone; nil from 0.6.0
+	Absent     []adminapi.HostInstance // overrides whose instances have gone
 	In1XMode   bool
 	Filtered   bool     // there may be more, in services that the caller may not read
 	StaleNodes []string // they serve discovery, but get no persistent changes
 	DownNodes  []string // dead, or behind a partition
 	CanKeep    bool     // a drain can have a deadline
-	CannotKeep string   // why not; empty from 0.7.0
+	CannotKeep string   // why not
+
+	CoversNewPorts bool // the drain of a host also applies to the ports that the host registers later
 }
 
 // Host returns the instances at an ip or ip:port, in one namespace or, for "", in all.
@@ -29,13 +31,16 @@ func (c *Client) Host(ctx context.Context, address, namespace string) (Host, err
 	return resp.Data, needsRelease(err, "list the instances of a host")
 }
 
-// KeepOffline takes an instance offline, and keeps its override for a while even if it goes. See [Host.CanKeep].
-func (c *Client) KeepOffline(ctx context.Context, in adminapi.HostInstance, keep time.Duration) error {
+// KeepOffline takes an instance offline, and keeps its override for a while even if it goes. With
+// wholeHost, that also applies to the service's other ports at its IP. See [Host.CanKeep].
+func (c *Client) KeepOffline(ctx context.Context, in adminapi.HostInstance, keep time.Duration, wholeHost bool) error {
 	query := instanceQuery(in)
 	query.Set("enabled", "false")
 	query.Set("keepSeconds", strconv.Itoa(int(keep/time.Second)))
-	_, err := c.Send(ctx, http.MethodPatch, "/v1/ns/instance", query)
-	return c.WithLoginHint(err)
+	if wholeHost {
+		query.Set("wholeHost", "true")
+	}
+	return c.written(c.Send(ctx, http.MethodPatch, "/v1/ns/instance", query))
 }
 
 func instanceQuery(in adminapi.HostInstance) url.Values {
@@ -48,6 +53,6 @@ func instanceQuery(in adminapi.HostInstance) url.Values {
 func (c *Client) ResetOverride(ctx context.Context, in adminapi.HostInstance, offlineOnly bool) error {
 	query := instanceQuery(in)
 	query.Set("offlineOnly", strconv.FormatBool(offlineOnly))
-	_, err := c.Send(ctx, http.MethodDelete, "/v1/ns/instance/override", query)
-	return needsRelease(c.WithLoginHint(err), "remove an override")
+	err := c.written(c.Send(ctx, http.MethodDelete, "/v1/ns/instance/override", query))
+	return needsRelease(err, "remove an override")
 }

@@ -11,6 +11,7 @@ import (
 
 	"nactor/internal/adminapi"
 	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
 	"nactor/internal/outage"
 )
 
@@ -128,11 +129,39 @@ func (c *Client) instances(ctx context.Context, namespace, service string, withO
 	}
 }
 
+// MarkUnchecked sets [adminapi.Instance.NotChecked] in the instances of a service. Nacos reports nothing.
+func (c *Client) MarkUnchecked(ctx context.Context, namespace, service string, list []Instance) error {
+	if !slices.ContainsFunc(list, func(in Instance) bool { return !in.Ephemeral }) {
+		return nil
+	}
+	var resp struct {
+		Data struct {
+			Unchecked []struct {
+				IP, ClusterName, Reason string
+				Port                    int
+			} `json:"uncheckedInstances"`
+		}
+	}
+	err := c.getJSON(ctx, "/v1/ns/catalog/health/service", url.Values{"namespaceId": {namespace}, "serviceName": {service}}, &resp)
+	if nacosclient.NoSuchAPI(err) {
+		return nil
+	}
+	reasons := map[naming.Addr]string{}
+	for _, x := range resp.Data.Unchecked {
+		reasons[naming.Addr{IP: x.IP, Port: x.Port, Cluster: x.ClusterName}] = x.Reason
+	}
+	for i, in := range list {
+		if !in.Ephemeral {
+			list[i].NotChecked = reasons[naming.Addr{IP: in.IP, Port: in.Port, Cluster: in.Cluster}]
+		}
+	}
+	return err
+}
+
 // SetEnabled brings an instance of the service group@@name online, or takes it offline.
 func (c *Client) SetEnabled(ctx context.Context, namespace, service string, in Instance, enabled bool) error {
-	_, err := c.Send(ctx, http.MethodPatch, "/v1/ns/instance", url.Values{
+	return c.written(c.Send(ctx, http.MethodPatch, "/v1/ns/instance", url.Values{
 		"namespaceId": {namespace}, "serviceName": {service}, "ip": {in.IP}, "port": {strconv.Itoa(in.Port)},
 		"clusterName": {in.Cluster}, "ephemeral": {strconv.FormatBool(in.Ephemeral)}, "enabled": {strconv.FormatBool(enabled)},
-	})
-	return c.WithLoginHint(err)
+	}))
 }

@@ -62,7 +62,7 @@ func (c Checkpoint) state() State {
 	if v := c.view; v != nil {
 		s = State{
 			key: v.Key, model: v.DataModel, exists: true, meta: v.Meta,
-			instances: v.All(), publications: v.Publications, lastChange: c.lastChange,
+			instances: v.All(), publications: v.Publications, drainedHosts: v.DrainedHosts, lastChange: c.lastChange,
 		}
 	}
 	if p := c.extra; p != nil {

@@ -26,6 +26,9 @@ func (t *step) update(c naming.Update) {
 			"Service{namespace='%s', group='%s', name='%s', ephemeral=%t, revision=0}",
 			t.key.Namespace, t.key.Namespace, t.key.Group, t.key.Name, c.Ephemeral)
 	case !v1:
+		if !c.Override.Offline() {
+			t.endHostDrain(c.IP)
+		}
 		t.setOverride(c.Addr, c.Override)
 	case len(t.at(c.Addr)) == 0:
 		t.Err = errdefs.Rejected("instance not exist: %s:%d:unknown:%s_%s_true_false_%s",
@@ -47,7 +50,7 @@ func (t *step) patch(c naming.Patch) {
 		return
 	case c.KeptUntil != 0 && len(at) == 0 && t.overrides[c.Addr].Offline():
 		o := *t.overrides[c.Addr].Override
-		o.KeptUntil = c.KeptUntil
+		o.KeptUntil, o.WholeHost = c.KeptUntil, c.WholeHost
 		t.setOverride(c.Addr, o)
 	case len(at) == 0 && t.model == naming.V1:
 		t.Err = errdefs.Invalid("instance not found")
@@ -63,9 +66,12 @@ func (t *step) patch(c naming.Patch) {
 	case t.model != naming.V1 && c.Enabled != nil && *c.Enabled:
 		t.undoOfflineEdit(c.Addr)
 	}
+	if c.Enabled != nil && *c.Enabled {
+		t.endHostDrain(c.IP)
+	}
 	for i, in := range at {
 		o, healthy := t.editBase(in), in.Healthy
-		o.KeptUntil = c.KeptUntil
+		o.KeptUntil, o.WholeHost = c.KeptUntil, c.WholeHost
 		if c.Weight != nil {
 			o.Weight = *c.Weight
 			o.InheritsWeight = false
@@ -100,7 +106,7 @@ func (t *step) undoOfflineEdit(addr naming.Addr) {
 		in.HealthTime = old.HealthTime
 		in.Clock = old.Clock
 		t.replace(t.search(addr)+i, &in)
-		visible := t.overrides[addr].Apply(&in)
+		visible := t.overrideAt(addr).Apply(&in)
 		t.instances[t.search(addr)+i] = visible
 		t.emitChange(naming.InstanceMetadataChanged, old, visible)
 	}
@@ -117,6 +123,7 @@ func onlyMirrored(at []*naming.Instance) bool { return len(at) == 1 && at[0].Cli
 
 // reset hands an address back to its application.
 func (t *step) reset(c naming.Reset) {
+	t.endHostDrain(c.IP)
 	t.undoOfflineEdit(c.Addr)
 	switch old := t.overrides[c.Addr]; {
 	case !c.OfflineOnly:
@@ -208,6 +215,7 @@ func (t *step) replace(i int, in *naming.Instance) {
 // persistent counterpart at that address still uses the override, its values become part of that
 // registration.
 func (t *step) flattenOverride(addr naming.Addr) {
+	t.endHostDrain(addr.IP) // or the next switch to 2.0 would take the instance offline
 	if _, ok := t.overrides[addr]; !ok {
 		return
 	}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -9,11 +10,12 @@ import (
 
 // setOverride stores o for an address and applies it to the instances there.
 func (t *step) setOverride(addr naming.Addr, o naming.Override) {
-	o = t.inherit(addr, &o)
+	o = t.inherit(addr, t.drainedHosts.Cover(t.model, addr, &o))
 	if !o.Offline() {
-		o.KeptUntil = 0
-	} else if old, ok := t.overrides[addr]; ok && o.KeptUntil == 0 { // an edit must not shorten a drain
-		o.KeptUntil = old.KeptUntil
+		o.KeptUntil, o.WholeHost = 0, false
+	} else if old, ok := t.overrides[addr]; ok { // an edit must neither shorten nor narrow a drain
+		o.KeptUntil = cmp.Or(o.KeptUntil, old.KeptUntil)
+		o.WholeHost = o.WholeHost || old.WholeHost
 	}
 	if o.Empty() {
 		t.removeOverride(addr)
@@ -22,6 +24,9 @@ func (t *step) setOverride(addr naming.Addr, o naming.Override) {
 	if !t.overrides[addr].Same(&o) {
 		t.storeOverride(addr, &o)
 		t.applyOverride(addr, &o)
+	}
+	if o.WholeHost {
+		t.drainNewPorts()
 	}
 }
 
@@ -57,7 +62,7 @@ func (t *step) storeOverride(addr naming.Addr, o *naming.Override) {
 		t.overrides = map[naming.Addr]override{}
 	}
 	t.overrides[addr] = override{Override: o, since: t.env.Now}
-	t.viewOverrides = nil
+	t.overridesChanged(o.WholeHost || t.drainedHosts.Has(addr.IP))
 	t.persist(naming.Record{Kind: naming.RecordOverride, Addr: addr, Override: o})
 	t.orphanOverride(addr)
 }
@@ -65,7 +70,7 @@ func (t *step) storeOverride(addr naming.Addr, o *naming.Override) {
 // deleteOverride deletes an override. The caller emits the event.
 func (t *step) deleteOverride(addr naming.Addr) {
 	delete(t.overrides, addr)
-	t.viewOverrides = nil
+	t.overridesChanged(t.drainedHosts.Has(addr.IP))
 	t.persist(naming.Record{Kind: naming.RecordOverride, Addr: addr, Delete: true})
 }
 
@@ -118,7 +123,9 @@ func (t *step) scheduleRefresh() {
 	if len(t.overrides) == 0 {
 		return
 	}
-	outdated := func(in *naming.Instance) bool { return in != nil && t.needsRefresh(in.Addr()) }
+	outdated := func(in *naming.Instance) bool {
+		return in != nil && (t.needsRefresh(in.Addr()) || t.lacksDrain(in.Addr()))
+	}
 	for _, e := range t.Events {
 		published := e.Replaces && slices.ContainsFunc(e.Publication.Instances, outdated)
 		if published || outdated(e.Instance) || outdated(e.Before) || slices.ContainsFunc(e.Replaced, outdated) {
@@ -133,8 +140,8 @@ func (t *step) refreshOverride(addr naming.Addr) {
 		t.scheduleTick(t.env.Now.Add(refreshRetry))
 		return
 	}
-	o := t.overrides[addr].Override
-	if len(o.Guesses) > 0 { // their end also changes the other instances at the address
+	o := t.overrideAt(addr)
+	if len(o.Guesses) > 0 || t.lacksDrain(addr) { // that can also change the other instances at the address
 		t.setOverride(addr, *o)
 		return
 	}

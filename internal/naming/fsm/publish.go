@@ -83,7 +83,7 @@ func (t *step) replacePublication(old, p *naming.Publication) {
 	slices.Reverse(replaced)
 	t.Events = append(t.Events, naming.Event{Kind: naming.PublicationChanged, Publication: p, Replaces: true, Replaced: replaced})
 	for _, in := range p.Instances {
-		t.insert(t.overrides[in.Addr()].Apply(in))
+		t.insert(t.overrideAt(in.Addr()).Apply(in))
 		t.adoptOverride(in.Addr())
 	}
 	t.exists = t.exists || !p.Withdrawn()

@@ -53,7 +53,7 @@ func (t *step) register(in *naming.Instance) {
 	delete(t.deregistered, in.Addr())
 	visible := in
 	if t.model != naming.V1 {
-		visible = t.overrides[in.Addr()].Apply(in)
+		visible = t.overrideAt(in.Addr()).Apply(in)
 	}
 	t.scheduleCheck(visible, t.env.Now)
 	if old != nil && old.Same(visible) && !(twins && in.Ephemeral) { // a twin's new version gets it listed
@@ -187,11 +187,11 @@ func (t *step) promote(i int, addr naming.Addr, next *naming.Instance) bool {
 	in.Clock, in.Cluster, in.Healthy = next.Clock, addr.Cluster, next.Client == nil || next.Healthy
 	visible := &in
 	if t.model != naming.V1 {
-		visible = t.overrides[addr].Apply(visible)
+		visible = t.overrideAt(addr).Apply(visible)
 	}
 	alive := t.connected(next)
 	if next.Client == nil {
-		timeout := min(naming.BeatTimeout(visible.Metadata), naming.DeleteTimeout(visible.Metadata))
+		timeout := min(t.env.Rules.BeatTimeout(visible.Metadata), t.env.Rules.DeleteTimeout(visible.Metadata))
 		alive = t.env.Now.Since(in.Clock.TimeoutStart()) < timeout
 	}
 	if !alive {
@@ -314,11 +314,11 @@ func (t *step) beat(c naming.Beat) {
 		}
 		return
 	}
-	t.Overdue = in.Clock.Receive(at, naming.BeatTimeout(in.Metadata))
-	if !in.Healthy && c.Ago < naming.BeatTimeout(in.Metadata) {
+	t.Overdue = in.Clock.Receive(at, t.env.Rules.BeatTimeout(in.Metadata))
+	if !in.Healthy && c.Ago < t.env.Rules.BeatTimeout(in.Metadata) {
 		t.toggleHealth(i)
 		t.scheduleCheck(t.instances[i], in.Clock.TimeoutStart())
-	} else if in.Late && in.Clock.LastBeat() == in.Clock.TimeoutStart() && c.Ago < lateAfter(in) {
+	} else if in.Late && in.Clock.LastBeat() == in.Clock.TimeoutStart() && c.Ago < t.lateAfter(in) {
 		t.setLate(i, false)
 	}
 }

@@ -133,7 +133,7 @@ func withoutClocks(v *naming.View) *naming.View {
 	if v == nil {
 		return nil
 	}
-	out := &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, Publications: v.Publications}
+	out := &naming.View{Key: v.Key, DataModel: v.DataModel, Meta: v.Meta, Overrides: v.Overrides, DrainedHosts: v.DrainedHosts, Publications: v.Publications}
 	var all []*naming.Instance
 	for _, in := range v.All() {
 		copied := *in

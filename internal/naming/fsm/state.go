@@ -20,6 +20,7 @@ type State struct {
 	publications  naming.Publications
 	overrides     map[naming.Addr]override
 	viewOverrides map[naming.Addr]*naming.Override // cache for View; nil if stale
+	drainedHosts  naming.DrainedHosts
 
 	// standbys are the unlisted registrations of listed addresses; see register.go for the ranking.
 	// They are not replicated.
@@ -67,15 +68,31 @@ func (s *State) View() *naming.View {
 	if !s.exists {
 		return nil
 	}
+	v := &naming.View{
+		Key: s.key, DataModel: s.model, Meta: s.meta, Publications: slices.Clone(s.publications),
+		Overrides: s.overridesForView(), DrainedHosts: s.drainedHosts,
+	}
+	v.SetInstances(slices.Clone(s.instances))
+	return v
+}
+
+func (s *State) overridesForView() map[naming.Addr]*naming.Override {
 	if s.viewOverrides == nil && len(s.overrides) > 0 {
 		s.viewOverrides = make(map[naming.Addr]*naming.Override, len(s.overrides))
 		for addr, o := range s.overrides {
 			s.viewOverrides[addr] = o.Override
 		}
 	}
-	v := &naming.View{Key: s.key, DataModel: s.model, Meta: s.meta, Overrides: s.viewOverrides, Publications: slices.Clone(s.publications)}
-	v.SetInstances(slices.Clone(s.instances))
-	return v
+	return s.viewOverrides
+}
+
+// overridesChanged updates what is derived from the overrides. wholeHost says whether the change
+// concerns the drain of a host.
+func (s *State) overridesChanged(wholeHost bool) {
+	s.viewOverrides = nil
+	if wholeHost {
+		s.drainedHosts = naming.DrainedHostsOf(s.overridesForView())
+	}
 }
 
 // Sync replaces the state, including its data model, with that of view. A nil view removes the
@@ -107,6 +124,7 @@ func (s *State) Sync(now naming.Instant, view *naming.View) {
 			s.instances[i] = withClock(in, before, now)
 		}
 	}
+	s.drainedHosts = view.DrainedHosts
 	for addr, o := range view.Overrides {
 		prev, known := old.overrides[addr]
 		if !prev.orphaned {

@@ -31,8 +31,11 @@ func (t *step) tick() {
 	for _, in := range t.supersededOrphans() {
 		t.endOrphans(in.Addr(), t.latestAt(in))
 	}
+	for _, addr := range t.newPorts() { // before the drain that holds them back can expire
+		t.refreshOverride(addr)
+	}
 	for addr, o := range t.overrides {
-		if t.overrideExpired(o) {
+		if t.overrideExpired(o) && !t.holdsBack(addr) {
 			t.deleteOverride(addr)
 			t.emit(naming.InstanceMetadataChanged, nil)
 		} else if t.needsRefresh(addr) {
@@ -56,7 +59,7 @@ func (t *step) tickWouldChange() bool {
 			return true
 		}
 	}
-	return t.serviceExpired() || len(t.supersededOrphans()) > 0
+	return t.serviceExpired() || len(t.supersededOrphans()) > 0 || len(t.newPorts()) > 0
 }
 
 // An instance that seems to be gone may be alive, so its override is kept at least this long, however
@@ -163,13 +166,13 @@ func (t *step) checkHealth(in *naming.Instance) healthAction {
 		t.scheduleTick(now.Add(backlogRecheck))
 	}
 	elapsed := now.Since(last)
-	if rules.Expire && elapsed >= naming.DeleteTimeout(in.Metadata) {
+	if rules.Expire && elapsed >= rules.DeleteTimeout(in.Metadata) {
 		return evict
 	}
 	action := noChange
-	if in.Healthy && elapsed >= naming.BeatTimeout(in.Metadata) {
+	if in.Healthy && elapsed >= rules.BeatTimeout(in.Metadata) {
 		action = markUnhealthy
-	} else if t.mayTurnLate(in) && t.reached(last.Add(lateAfter(in))) {
+	} else if t.mayTurnLate(in) && t.reached(last.Add(t.lateAfter(in))) {
 		action = markLate
 	}
 	t.scheduleTimeouts(in, last, in.Healthy && action != markUnhealthy)
@@ -181,7 +184,9 @@ func (t *step) mayTurnLate(in *naming.Instance) bool {
 	return t.env.MarkLate && in.Healthy && !in.Late && in.Clock.LastBeat() < in.Clock.TimeoutStart()
 }
 
-func lateAfter(in *naming.Instance) time.Duration { return naming.BeatTimeout(in.Metadata) / 2 }
+func (t *step) lateAfter(in *naming.Instance) time.Duration {
+	return t.env.Rules.BeatTimeout(in.Metadata) / 2
+}
 
 // skipsBeatCheck reports whether the instance is exempt from heartbeat checks. In Nacos 2.0.3 the
 // metadata enableClientBeat=true on the instance or service skips the check, despite its name.
@@ -210,9 +215,9 @@ func (t *step) scheduleTimeouts(in *naming.Instance, from naming.Instant, health
 		return
 	}
 	if healthy {
-		t.scheduleTick(from.Add(naming.BeatTimeout(in.Metadata)))
+		t.scheduleTick(from.Add(t.env.Rules.BeatTimeout(in.Metadata)))
 	}
 	if t.env.Rules.Expire {
-		t.scheduleTick(from.Add(naming.DeleteTimeout(in.Metadata)))
+		t.scheduleTick(from.Add(t.env.Rules.DeleteTimeout(in.Metadata)))
 	}
 }

@@ -1,7 +1,6 @@
 package service
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,18 +16,23 @@ import (
 	"nactor/internal/adminapi"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/naming"
+	"nactor/internal/sys/ipaddr"
 )
 
 const (
+	defaultKeep = 7 * 24 * time.Hour
+	// briefKeep is how long an ordinary override outlives its instance by default.
+	briefKeep = time.Minute
+
 	laterServices = "Services that the host registers later are not covered."
-	drainLimits   = laterServices + ` An instance that is stopped
-for over 60 s (by default) comes back online, unless you add --keep.`
 )
 
 // drain takes a host offline.
 type drain struct {
 	hostCommand
-	keep time.Duration // 0 without --keep
+	keep      time.Duration // 0 once the server has said that it cannot keep a drain
+	keepGiven bool
+	wholeHost bool // the address has no port
 }
 
 func drainCommand() *cobra.Command {
@@ -39,14 +43,15 @@ func drainCommand() *cobra.Command {
 		Long: `Lists the instances at an IP address or ip:port, and takes those offline that you
 may write, including those that are still warming up. On a terminal it asks first.
 
-` + drainLimits + `
-In 1.x mode, it is online as soon as it registers again.
+The drain lasts until undrain. It outlasts the instances for a week, or for --keep:
+whatever registers at their addresses meanwhile is offline too. The drain of an IP
+address also covers new ports. ` + laterServices + `
+Addresses are reused, so a script that never undrains should pass --keep 1m.
+Running instances stay offline after that time. Run it again to set a new time.
 
-With --keep, the drain lasts that long even while the instances are gone, as in a
-reboot. Whatever registers at their addresses meanwhile is offline too. Running
-instances stay offline after that time, until undrain. Run it again to set a new time.
-It exits with 8 in 1.x mode, and while a member runs an older release. A rollback to
-either or to Java makes it an ordinary drain, as does an older node that was down and returns.
+In 1.x mode a drain cannot be kept: an instance is online as soon as it registers
+again, and a --keep of over a minute exits with 8. A rollback to 1.x mode or to Java
+ends the keeping too.
 
 Drain one host at a time. Two drains at once can take the last instances of a
 service offline, which is noticed only afterwards: exit code 1, and nothing is undone.
@@ -58,14 +63,15 @@ Exits with 7 if the address has no instance, and with 8 if a service would have 
 available one, unless --force is given.`,
 		Example: `  nactor instance drain 10.0.0.5 --dry-run
   nactor instance drain 10.0.0.5 --namespace prod
-  nactor instance drain 10.0.0.5 --keep 2h`,
+  nactor instance drain 10.0.0.5 --keep 1m`,
 		Args: cli.OneArg("ADDRESS"),
 	})
 	c.Flags().BoolVar(&d.force, "force", false, "also take the last available instances of a service offline")
-	c.Flags().DurationVar(&d.keep, "keep", 0, "keep the instances offline for this `duration`, such as 2h, even while they are gone")
+	c.Flags().DurationVar(&d.keep, "keep", defaultKeep, "keep the instances offline for this `duration` even while they are gone")
 	c.Args = cobra.MatchAll(c.Args, func(cmd *cobra.Command, _ []string) error {
-		if cmd.Flags().Changed("keep") && (d.keep < time.Second || d.keep > naming.MaxKeep) {
-			return fmt.Errorf("--keep %s is not between a second and a year: give a duration such as 2h", d.keep)
+		d.keepGiven = cmd.Flags().Changed("keep")
+		if d.keep < time.Second || d.keep > naming.MaxKeep {
+			return fmt.Errorf("--keep %s is not between a second and a year: give a duration such as 1m", d.keep)
 		}
 		return nil
 	})
@@ -78,76 +84,70 @@ func describeKeep(until int64) string {
 }
 
 func (d *drain) targets(_ context.Context, host admin.Host) ([]adminapi.HostInstance, error) {
-	if d.keep != 0 && !host.CanKeep {
-		return nil, exit.Conflictf("%s, so nothing was changed: finish the upgrade, or omit --keep",
-			cli.Sanitize(cmp.Or(host.CannotKeep, "a drain cannot be kept while this server runs an older release")))
+	if !host.CanKeep {
+		if d.keepGiven && d.keep > briefKeep {
+			return nil, exit.Conflictf("%s, so nothing was changed: finish the upgrade, or omit --keep", cli.Sanitize(host.CannotKeep))
+		}
+		d.keep = 0
 	}
 	targets := host.Instances
 	for _, in := range host.Absent {
-		if in.KeptUntil != 0 || in.Drained && d.keep != 0 {
+		if in.Drained && d.keep != 0 {
 			targets = append(targets, in)
 		}
 	}
 	if len(targets) == 0 {
 		return nil, d.errNoInstance()
 	}
+	d.wholeHost = ipaddr.Equal(d.address, targets[0].IP)
 	return targets, nil
 }
 
-func (d *drain) plan(in adminapi.HostInstance, in1XMode bool) hostPlan {
+func (d *drain) plan(in adminapi.HostInstance) hostPlan {
 	switch {
 	case in.Enabled:
 		return hostPlan{text: "take offline", needed: true, takesLast: in.Last}
-	case in.Absent && d.keep != 0:
-		return hostPlan{text: "keep offline: not running", needed: true}
-	case d.keep != 0:
-	case in.KeptUntil != 0:
-		return hostPlan{text: "none: already offline, " + describeKeep(in.KeptUntil)}
-	case in.Drained || in1XMode:
+	case d.keep == 0:
 		return hostPlan{text: "none: already offline"}
+	case in.NewPort && d.wholeHost: // with a drain of its own, undrain would wait for its predecessor too
+		return hostPlan{text: "none: already offline, at a new port"}
+	case in.Absent:
+		return hostPlan{text: "keep offline: not running", needed: true}
 	}
 	return hostPlan{text: "keep offline", needed: true} // it may be warming up, or gets a deadline
 }
 
 func (d *drain) notes(host admin.Host) []string {
-	switch {
-	case d.keep != 0:
-		return []string{laterServices, fmt.Sprintf("The drain is %s, even while the instances are gone. To end it, run undrain.",
-			describeKeep(time.Now().Add(d.keep).UnixMilli()))}
-	case host.In1XMode:
+	if d.keep == 0 {
 		return []string{laterServices, "The cluster is in 1.x mode: an instance is online as soon as it registers again."}
-	case !slices.ContainsFunc(host.Instances, func(in adminapi.HostInstance) bool { return in.KeptUntil == 0 }):
-		return []string{laterServices}
 	}
-	return []string{drainLimits}
+	notes := []string{laterServices, fmt.Sprintf("The drain is %s, even while the instances are gone. To end it, run undrain.",
+		describeKeep(time.Now().Add(d.keep).UnixMilli()))}
+	switch {
+	case d.wholeHost && host.CoversNewPorts:
+		notes = append(notes, "It also covers new ports of the host in these services.")
+	case d.wholeHost:
+		notes = append(notes, "New ports of the host are not covered, because a node runs an older release.")
+	}
+	if !d.keepGiven {
+		notes = append(notes, "If nobody will undrain this address, pass --keep 1m: a new instance may reuse it.")
+	}
+	return notes
 }
 
 func (d *drain) apply(ctx context.Context, in adminapi.HostInstance) error {
-	if d.keep != 0 {
-		return d.Client().KeepOffline(ctx, in, d.keep)
+	if d.keep == 0 {
+		return d.setEnabled(ctx, in, false)
 	}
-	return d.setEnabled(ctx, in, false)
+	keep := d.keep
+	if !d.keepGiven && in.KeptUntil != 0 { // only --keep shortens a drain
+		keep = min(max(keep, time.Until(time.UnixMilli(in.KeptUntil))), naming.MaxKeep)
+	}
+	return d.Client().KeepOffline(ctx, in, keep, d.wholeHost)
 }
 
 func (d *drain) finish(ctx context.Context, _ io.Writer, steps []hostStep) error {
-	return errors.Join(d.checkAvailable(ctx, steps), d.checkKeptOffline(ctx, steps))
-}
-
-// checkKeptOffline returns an error if an owner of 0.6.0 has ignored the drain of an instance. It does
-// if the instance is registered as offline and has another override, which it takes for a drain.
-func (d *drain) checkKeptOffline(ctx context.Context, steps []hostStep) error {
-	undrained := func(in adminapi.HostInstance) bool {
-		return in.Writable && in.Overridden && in.RegisteredOffline && !in.Drained
-	}
-	if !slices.ContainsFunc(steps, func(s hostStep) bool { return s.Changed && undrained(s.HostInstance) }) {
-		return nil
-	}
-	host, err := d.Client().Host(ctx, d.address, d.Namespace)
-	if i := slices.IndexFunc(host.Instances, undrained); i >= 0 {
-		return exit.With(exit.Partial, fmt.Errorf("the instance of %s can still go online: upgrade all nodes, or drain it again once it has",
-			cli.Cell(host.Instances[i].Grouped())))
-	}
-	return err
+	return d.checkAvailable(ctx, steps)
 }
 
 // checkAvailable returns an error if the drain has taken a service's last available instance after all, as

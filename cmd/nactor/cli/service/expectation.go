@@ -45,9 +45,11 @@ func (e expectation) add(s slot, drained bool) {
 	e[s.service] = ports
 }
 
-func (e expectation) addListed(instances []adminapi.HostInstance) {
+// addListed adds the services of a host's instances, and before the undrain also their drained ports. An
+// instance at a new port has taken the place of one that was drained.
+func (e expectation) addListed(instances []adminapi.HostInstance, beforeUndrain bool) {
 	for _, in := range instances {
-		e.add(slotOf(in), in.Drained)
+		e.add(slotOf(in), beforeUndrain && in.Drained && !in.NewPort)
 	}
 }
 

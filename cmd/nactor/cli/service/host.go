@@ -9,6 +9,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -30,13 +31,14 @@ type hostCommand struct {
 	state              string // what the action achieves
 	address            string
 	dryRun, force, yes bool
+	prompted           time.Duration // how long the user took to confirm
 }
 
 // hostAction is what differs between drain, undrain and reset.
 type hostAction interface {
 	// targets selects the instances to list.
 	targets(context.Context, admin.Host) ([]adminapi.HostInstance, error)
-	plan(in adminapi.HostInstance, in1XMode bool) hostPlan
+	plan(adminapi.HostInstance) hostPlan
 	// notes follow the list.
 	notes(admin.Host) []string
 	apply(context.Context, adminapi.HostInstance) error
@@ -81,13 +83,11 @@ func (h *hostCommand) command(action hostAction, state string, c *cobra.Command)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		h.address = args[len(args)-1]
 		host, err := h.list(cmd.Context())
-		if err != nil && exit.Code(err) != exit.NotFound {
-			return err
+		if err != nil {
+			return h.failList(cmd, host, err)
 		}
 		steps := h.planAll(host)
-		if err == nil {
-			err = h.run(cmd, host, steps)
-		}
+		err = h.run(cmd, host, steps)
 		return cmp.Or(h.printJSON(cmd, host, steps), err)
 	}
 	c.Flags().BoolVar(&h.dryRun, "dry-run", false, "only list what would change")
@@ -104,10 +104,18 @@ func (h *hostCommand) list(ctx context.Context) (admin.Host, error) {
 	return host, err
 }
 
+// failList returns the error of [hostCommand.list]. For an unknown host, --json prints an empty result.
+func (h *hostCommand) failList(cmd *cobra.Command, host admin.Host, err error) error {
+	if exit.Code(err) != exit.NotFound {
+		return err
+	}
+	return cmp.Or(h.printJSON(cmd, host, []hostStep{}), err)
+}
+
 func (h *hostCommand) planAll(host admin.Host) []hostStep {
 	steps := make([]hostStep, len(host.Instances))
 	for i, in := range host.Instances {
-		steps[i] = hostStep{HostInstance: in, hostPlan: h.action.plan(in, host.In1XMode), wasEnabled: in.Enabled}
+		steps[i] = hostStep{HostInstance: in, hostPlan: h.action.plan(in), wasEnabled: in.Enabled}
 	}
 	return steps
 }
@@ -213,15 +221,38 @@ func (h *hostCommand) check(steps []hostStep) error {
 // confirm asks the user, and then checks that the plan has not become stale meanwhile.
 func (h *hostCommand) confirm(cmd *cobra.Command, shown admin.Host) error {
 	fmt.Fprint(cmd.ErrOrStderr(), "Continue? [y/N] ")
-	answer, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // the end of the input means no
+	asked := time.Now()
+	answer := readAnswer(cmd)
+	h.prompted = time.Since(asked)
 	if !slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(answer))) {
 		return errors.New("canceled: nothing was changed")
 	}
 	current, err := h.list(cmd.Context())
-	if err == nil && !slices.Equal(current.Instances, shown.Instances) {
+	if err == nil && !slices.EqualFunc(current.Instances, shown.Instances, sameState) {
 		return exit.Conflictf("the list above is out of date, so nothing was changed: run the command again")
 	}
 	return err
+}
+
+// readAnswer returns a line of the input, or "" at its end or after an interrupt.
+func readAnswer(cmd *cobra.Command) string {
+	line := make(chan string, 1)
+	go func() { // a read cannot be canceled, so after an interrupt it ends with the process
+		text, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+		line <- text
+	}()
+	select {
+	case text := <-line:
+		return text
+	case <-cmd.Context().Done():
+		return ""
+	}
+}
+
+// sameState compares two listings of an instance, apart from the age of its last heartbeat.
+func sameState(a, b adminapi.HostInstance) bool {
+	a.SilentMillis, a.HeartbeatOverdue = b.SilentMillis, b.HeartbeatOverdue
+	return a == b
 }
 
 // applyAll goes on after a failure, unless the server is gone or the user interrupts it.

@@ -3,7 +3,6 @@ package service
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"slices"
 	"strings"
@@ -64,9 +63,6 @@ func (r *reset) selectService(name string) {
 }
 
 func (r *reset) targets(_ context.Context, host admin.Host) ([]adminapi.HostInstance, error) {
-	if host.Absent == nil {
-		return nil, errors.New("the server is too old to remove overrides: choose an upgraded node with --server")
-	}
 	all := slices.DeleteFunc(slices.Concat(host.Instances, host.Absent), func(in adminapi.HostInstance) bool {
 		return r.Group != "" && in.Group != r.Group || r.service != "" && in.Grouped() != r.service
 	})
@@ -79,7 +75,7 @@ func (r *reset) targets(_ context.Context, host admin.Host) ([]adminapi.HostInst
 	return nil, r.errNoInstance()
 }
 
-func (*reset) plan(in adminapi.HostInstance, _ bool) hostPlan {
+func (*reset) plan(in adminapi.HostInstance) hostPlan {
 	if !in.Overridden {
 		return hostPlan{text: "none: no override"}
 	}

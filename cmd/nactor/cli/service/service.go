@@ -135,6 +135,7 @@ func serviceShowCommand() *cobra.Command {
 		Short: "List the instances of a service",
 		Long: `Lists all instances of a service, including offline ones. The column OVERRIDE shows
 what operators have set, and what the application has registered instead.
+A persistent instance that is marked "not checked" keeps its last health.
 Exits with 7 if the service does not exist.`,
 		Example: `  nactor service show orders -g SHOP`,
 		Args:    cobra.ExactArgs(1),
@@ -143,8 +144,12 @@ Exits with 7 if the service does not exist.`,
 			if err != nil {
 				return s.explainUnknown(args[0], err)
 			}
+			if err := s.Client().MarkUnchecked(cmd.Context(), s.Namespace, s.grouped(args[0]), list); err != nil {
+				return s.explainUnknown(args[0], err)
+			}
 			return s.Print(cmd, list, func(w io.Writer) {
 				printInstances(w, list)
+				printUnchecked(w, list)
 				for _, in := range kept {
 					fmt.Fprintf(w, "%s is not running, and its drain is %s.\n", cli.Cell(in.Address()), describeKeep(in.KeptUntil))
 				}
@@ -165,7 +170,11 @@ func printInstances(w io.Writer, list []admin.Instance) {
 	endRow("OVERRIDE")
 	for _, in := range list {
 		kind := map[bool]string{true: "ephemeral", false: "persistent"}[in.Ephemeral]
-		fmt.Fprintf(w, "%s\t%s\t%s\t%g\t%s\t%s", cli.Cell(in.Address()), statusOf(in), cli.Cell(in.Cluster), in.Weight, kind, metadataOf(in))
+		status := statusOf(in)
+		if in.NotChecked != "" {
+			status += " (not checked)"
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%g\t%s\t%s", cli.Cell(in.Address()), status, cli.Cell(in.Cluster), in.Weight, kind, metadataOf(in))
 		override := describeOverride(in.Override, in.Registered)
 		if len(in.Inferred) > 0 {
 			override += "; inferred: " + strings.Join(in.Inferred, ", ")
@@ -173,7 +182,29 @@ func printInstances(w io.Writer, list []admin.Instance) {
 		if in.KeptUntil != 0 {
 			override += "; " + describeKeep(in.KeptUntil)
 		}
+		if in.NewPort {
+			override += "; its host is drained"
+		}
 		endRow(cli.Cell(override))
+	}
+}
+
+// skipReasons explains the values of [adminapi.Instance.NotChecked].
+var skipReasons = map[string]string{
+	"type-none":         "the health check of the cluster is NONE",
+	"switched-off":      "health checks are switched off",
+	"server-host":       "loopback addresses are checked only with nactor.check.this-host=true",
+	"forbidden-address": "link-local, multicast and cloud metadata addresses are never checked",
+}
+
+// printUnchecked prints each reason why instances are not checked.
+func printUnchecked(w io.Writer, list []admin.Instance) {
+	printed := map[string]bool{}
+	for _, in := range list {
+		if reason := in.NotChecked; reason != "" && !printed[reason] {
+			printed[reason] = true
+			fmt.Fprintf(w, "Not checked: %s.\n", cmp.Or(skipReasons[reason], cli.Sanitize(reason)))
+		}
 	}
 }
 

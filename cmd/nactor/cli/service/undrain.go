@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"slices"
 	"time"
 
@@ -16,17 +15,14 @@ import (
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/adminapi"
 	"nactor/internal/events"
-	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/sys/ipaddr"
 )
 
 // undrain gives the online state of a host's instances back to their applications.
-type undrain struct {
-	hostCommand
-	oldServer bool // it runs 0.6.0 in 2.0 mode, and does not report its overrides
-	pinned    bool // a node of 0.6.0 may have left an override that keeps an instance online
-}
+type undrain struct{ hostCommand }
+
+const defaultWait = 2 * time.Minute
 
 func undrainCommand() *cobra.Command {
 	u := &undrain{}
@@ -37,51 +33,55 @@ func undrainCommand() *cobra.Command {
 again whether they are online. That also works while an application is stopped. A
 weight or metadata that an operator has set stays. On a terminal it asks first.
 
-` + hostJSON + `
-
-Exits with 6 if some instances are left, or are offline without a drain to end, and
-with 7 if the address has none and the timeline knows of none. So 0 means that
-the drain has ended, not that the host serves.
-
-With --wait, it exits with 0 only once all instances at the address are available
+It then waits, and exits with 0 only once all instances at the address are available
 (online, healthy, weight above 0) on every node that it reaches, and those that were
 stopped during the last drain are back, at any port. Instances that start meanwhile
 are undrained too. When the time is up, it exits with 7 if none runs, otherwise with 6.
-It first waits for the next heartbeat of each 1.x client, which may have been killed.`,
+It first waits for the next heartbeat of each 1.x client, which may have been killed.
+
+It exits with 7 at once if the address has no instance and the timeline knows of none.
+Give --wait to wait for such an address, or for a server that is unreachable.
+
+With --wait 0, the exit code 0 means that the drain has ended, not that the host
+serves. It exits with 6 if some instances are left, or are offline without a drain to end.
+
+` + hostJSON,
 		Example: `  nactor instance undrain 10.0.0.5
-  nactor instance undrain 10.0.0.5 --wait 2m`,
+  nactor instance undrain 10.0.0.5 --wait 10m
+  nactor instance undrain 10.0.0.5 --wait 0`,
 		Args: cli.OneArg("ADDRESS"),
 	})
 	var timeout time.Duration
 	runOnce := c.RunE
 	c.RunE = func(cmd *cobra.Command, args []string) error {
+		u.address = args[0]
 		switch {
-		case !cmd.Flags().Changed("wait"):
-			return runOnce(cmd, args)
 		case timeout < 0:
 			return exit.With(exit.Usage, fmt.Errorf("--wait %s is negative: give a duration such as 2m", timeout))
-		case u.dryRun:
-			return exit.With(exit.Usage, errors.New("--dry-run changes nothing to wait for: omit it or --wait"))
+		case timeout == 0 || u.dryRun:
+			return runOnce(cmd, args)
+		case !cmd.Flags().Changed("wait"): // a mistyped address or server should not cost the whole wait
+			if host, err := u.list(cmd.Context()); err != nil {
+				return u.failList(cmd, host, err)
+			}
 		}
-		u.address = args[0]
 		return newUndrainWait(u).repeat(cmd, timeout)
 	}
-	c.Flags().DurationVar(&timeout, "wait", 0, "wait up to this `duration`, such as 2m, until the host's instances are available")
+	c.Flags().DurationVar(&timeout, "wait", defaultWait, "wait up to this `duration` until the host's instances are available; 0 only ends the drain")
 	c.Flags().BoolVar(&u.force, "force", false, "also force instances online that are registered as offline")
 	return c
 }
 
 func (u *undrain) targets(ctx context.Context, host admin.Host) ([]adminapi.HostInstance, error) {
-	all := u.allInstances(host)
+	all := allInstances(host)
 	if len(all) == 0 && !u.wasRegistered(ctx) {
 		return nil, u.errNoInstance()
 	}
 	return all, nil
 }
 
-// allInstances returns the host's instances, running or not, and notes whether the server knows the latter.
-func (u *undrain) allInstances(host admin.Host) []adminapi.HostInstance {
-	u.oldServer = host.Absent == nil && !host.In1XMode
+// allInstances returns the host's instances, running or not.
+func allInstances(host admin.Host) []adminapi.HostInstance {
 	return slices.Concat(host.Instances, host.Absent)
 }
 
@@ -103,7 +103,7 @@ func (u *undrain) latestEvents(ctx context.Context, kinds string, limit int) []e
 	return slices.DeleteFunc(page.Events, func(e events.Event) bool { return !ipaddr.Names(u.address, e.IP, e.Port) })
 }
 
-func (u *undrain) plan(in adminapi.HostInstance, _ bool) hostPlan {
+func (u *undrain) plan(in adminapi.HostInstance) hostPlan {
 	switch {
 	case in.Absent && in.KeptUntil != 0:
 		return hostPlan{text: "end the drain: not running, " + describeKeep(in.KeptUntil), needed: true, staysOffline: true}
@@ -129,21 +129,9 @@ func (*undrain) notes(admin.Host) []string {
 
 func (u *undrain) apply(ctx context.Context, in adminapi.HostInstance) error {
 	if !in.Drained || in.RegisteredOffline && u.force {
-		u.pinned = u.pinned || u.oldServer
 		return u.setEnabled(ctx, in, true)
 	}
-	err := u.Client().ResetOverride(ctx, in, true)
-	if !fromOlderNode(err) || in.Absent || in.RegisteredOffline {
-		return err
-	}
-	u.pinned = true
-	return u.setEnabled(ctx, in, true)
-}
-
-// fromOlderNode reports whether a valid request was unknown to its node, or to the service's owner.
-func fromOlderNode(err error) bool {
-	status, ok := errors.AsType[*api.StatusError](err)
-	return api.NoSuchAPI(err) || ok && status.Status == http.StatusBadRequest
+	return u.Client().ResetOverride(ctx, in, true)
 }
 
 func (u *undrain) finish(_ context.Context, w io.Writer, steps []hostStep) error {
@@ -153,10 +141,7 @@ func (u *undrain) finish(_ context.Context, w io.Writer, steps []hostStep) error
 	if slices.ContainsFunc(steps, func(s hostStep) bool { return s.staysOffline && !s.Absent }) {
 		fmt.Fprintln(w, "Those that are registered as offline wait for their applications. To force them online, add --force.")
 	}
-	if u.pinned {
-		fmt.Fprintf(w, "A node of an older release keeps some overrides. After its upgrade, run: nactor instance reset %s\n", u.address)
-	}
-	// An edit by Nacos 1.x, or by 0.6.0 in 1.x mode, looks like the application's own registration.
+	// An edit by Nacos 1.x looks like the application's own registration.
 	if slices.ContainsFunc(steps, func(s hostStep) bool { return s.staysOffline && !s.Absent && !s.Drained }) {
 		return exit.With(exit.Partial, errors.New("some instances are still offline, and have no drain to end: enable them in their applications, or add --force"))
 	}

@@ -25,7 +25,7 @@ const (
 	waitOvertime = 5 * time.Second
 )
 
-// undrainWait is undrain --wait. It repeats the undrain until the host is available.
+// undrainWait repeats the undrain until the host is available.
 type undrainWait struct {
 	*undrain
 	began    time.Time
@@ -45,7 +45,12 @@ func (w *undrainWait) repeat(cmd *cobra.Command, timeout time.Duration) error {
 	defer stop()
 	cmd.SetContext(ctx)
 	deadline := time.Now().Add(timeout)
-	err := w.attempt(cmd, deadline)
+	attempt := func() error {
+		err := w.attempt(cmd, deadline)
+		deadline, w.prompted = deadline.Add(w.prompted), 0
+		return err
+	}
+	err := attempt()
 	if mayPass(err) && time.Now().Before(deadline) {
 		fmt.Fprintf(w.textOutput(cmd), "Waiting up to %s: %s\n", timeout, cli.Sanitize(err.Error()))
 	}
@@ -54,7 +59,7 @@ func (w *undrainWait) repeat(cmd *cobra.Command, timeout time.Duration) error {
 			w.Reconnect() // try the other servers
 		}
 		if err = wake.Sleep(cmd.Context(), min(waitInterval, time.Until(deadline))); err == nil {
-			err = w.attempt(cmd, deadline)
+			err = attempt()
 		}
 	}
 	if mayPass(err) {
@@ -96,13 +101,13 @@ func (w *undrainWait) attempt(cmd *cobra.Command, deadline time.Time) error {
 		return err
 	}
 	anyRuns := len(host.Instances) > 0
-	host.Instances = w.allInstances(host)
+	host.Instances = allInstances(host)
 	w.host = host
 	if err := w.checkHeartbeats(asked, deadline); err != nil {
 		return err
 	}
 	steps := w.planAll(host)
-	w.expected.addListed(host.Instances)
+	w.expected.addListed(host.Instances, !w.started)
 	if w.started {
 		w.applyPending(ctx, steps)
 	} else {
