@@ -164,7 +164,7 @@ func TestCommandsExplainMistakes(t *testing.T) {
 		{"", []string{"config", "get", ""}, "the data ID is blank"},
 		{"", []string{"config", "history", "a/b"}, "is not a valid config name"},
 		{"x", []string{"config", "put", "a", "-g", " "}, "invalid group"},
-		{"", []string{"user", "revoke-tokens", "none"}, "reports: user none not exist"},
+		{"", []string{"upgrade", "accept-loss"}, "reports: there is no loss to accept"},
 	} {
 		out := runCLI(t, 1, tt.input, append(tt.args, "--server", s.Addr)...)
 		if !strings.Contains(out, tt.want) || strings.Contains(out, "Internal Server Error") {

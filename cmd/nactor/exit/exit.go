@@ -38,7 +38,7 @@ const ServerHelp = `Exit codes:
 // Help lists all codes.
 const Help = ServerHelp + `
   6  import, backup, restore, config apply or a drain did only part of its work, or a comparison found differences
-  7  the namespace, config, change, service or instance does not exist
+  7  the namespace, config, change, service, instance, user or bridge does not exist
   8  nothing was written, because of a newer change or a safety check
   9  a rollout or proposal ended without reaching everyone
   10 --wait timed out; the rollout goes on`

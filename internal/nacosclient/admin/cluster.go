@@ -73,8 +73,7 @@ func (c *Client) Self(ctx context.Context) (Member, error) {
 
 // RemoveMember permanently removes the node with an address or an ID.
 func (c *Client) RemoveMember(ctx context.Context, member string) error {
-	_, err := c.Post(ctx, "/v1/core/cluster/server/leave", []string{member})
-	return c.WithLoginHint(err)
+	return c.written(c.Post(ctx, "/v1/core/cluster/server/leave", []string{member}))
 }
 
 // TransferLeader makes the node with an address or an ID the raft leader.

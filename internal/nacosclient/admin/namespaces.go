@@ -58,8 +58,7 @@ func (c *Client) CreateNamespace(ctx context.Context, ns naming.Namespace) (bool
 
 // DeleteNamespace deletes the name and description of a namespace, but not its contents.
 func (c *Client) DeleteNamespace(ctx context.Context, id string) error {
-	_, err := c.Send(ctx, http.MethodDelete, namespacesPath, url.Values{"namespaceId": {id}})
-	return c.WithLoginHint(err)
+	return c.written(c.Send(ctx, http.MethodDelete, namespacesPath, url.Values{"namespaceId": {id}}))
 }
 
 // Search returns up to limit results of each kind whose name or address contains text, and whether

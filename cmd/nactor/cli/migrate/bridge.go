@@ -305,10 +305,15 @@ first waits up to 40 s, because a server still pushes to a client that has just 
 
 While configs or gray releases exist only on the remote server, or its configs cannot be
 read, it exits with 1 and the bridge keeps running, unless --force is given. If the
-remote server is unreachable, the bridge stops without a last sync.`,
+remote server is unreachable, the bridge stops without a last sync.
+
+Without --force, it exits with 7 if no bridge is running.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c := cli.NewClientWith(server.Address(), api.Options{Timeout: compareTimeout})
+			if !force && runsNoBridge(cmd.Context(), c) {
+				return exit.NotFoundf("no bridge is running on the server at %s, so nothing was stopped: check --server", c.Name())
+			}
 			result, err := c.StopBridge(cmd.Context(), force, namespaces)
 			if err != nil {
 				return err
@@ -320,6 +325,16 @@ remote server is unreachable, the bridge stops without a last sync.`,
 	c.Flags().BoolVar(&force, "force", false, "stop even if configs exist only on the remote server")
 	namespaceFlag(c, &namespaces)
 	return c
+}
+
+// runsNoBridge reports whether a server says that it has no bridge. A failure is left to the stop.
+func runsNoBridge(ctx context.Context, c *admin.Client) bool {
+	body, err := c.BridgeStatus(ctx)
+	if err != nil {
+		return false
+	}
+	status, err := body.Decode()
+	return err == nil && !status.On
 }
 
 func printStop(w io.Writer, result bridge.StopResult) error {

@@ -239,7 +239,8 @@ func passwordCommand() *cobra.Command {
 		Short: "Change a user's password",
 		Long: `Changes a user's password. Users can change their own, and administrators anyone's.
 The new password is read from NACTOR_PASSWORD, a prompt or stdin; not from
-NACTOR_PASSWORD if the command logs in with that.`,
+NACTOR_PASSWORD if the command logs in with that.
+Exits with 7 if the user does not exist.`,
 		Example: `  nactor user password nacos`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -251,7 +252,7 @@ NACTOR_PASSWORD if the command logs in with that.`,
 			if err == nil {
 				_, err = fmt.Fprintf(cmd.OutOrStdout(), "Password changed for %s\n", cli.Sanitize(args[0]))
 			}
-			return err
+			return explainUnknown(args[0], err)
 		},
 	}
 	server.AddFlag(c)
@@ -263,17 +264,18 @@ func revokeTokensCommand() *cobra.Command {
 		Use:   "revoke-tokens NAME",
 		Short: "End all tokens of a user",
 		Long: `Ends all tokens of a user, on every node. Restart its applications, so that they log
-in again. The password stays valid: if it has leaked, change it first.`,
+in again. The password stays valid: if it has leaked, change it first.
+Exits with 7 if the user does not exist.`,
 		Example: `  nactor user revoke-tokens orders`,
 	})
 }
 
 func deleteUserCommand() *cobra.Command {
-	return userRemoval((*admin.Client).DeleteUser, "User %s no longer exists\n", &cobra.Command{
+	return userRemoval((*admin.Client).DeleteUser, "Deleted user %s\n", &cobra.Command{
 		Use:   "delete NAME",
 		Short: "Delete a user",
-		Long: `Deletes a user with its tokens and the permissions that it was created with. It
-succeeds if the user does not exist. Administrators cannot be deleted.`,
+		Long: `Deletes a user with its tokens and the permissions that it was created with.
+Administrators cannot be deleted. Exits with 7 if the user does not exist.`,
 		Example: `  nactor user delete orders`,
 	})
 }
@@ -288,7 +290,14 @@ func userRemoval(remove func(*admin.Client, context.Context, string) error, done
 		if err == nil {
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), done, cli.Sanitize(args[0]))
 		}
-		return err
+		return explainUnknown(args[0], err)
 	}
 	return c
+}
+
+func explainUnknown(name string, err error) error {
+	if errors.Is(err, admin.ErrNoUser) {
+		return exit.NotFoundf("there is no user %q, so nothing was changed: see nactor user list", name)
+	}
+	return err
 }
