@@ -7,6 +7,7 @@ import (
 	"errors"
 	"iter"
 	"net"
+	"strconv"
 	"strings"
 	"time"
 
@@ -168,10 +169,22 @@ func configNames(keys []configs.Key) (out []configName) {
 // holds only one.
 type importList = iter.Seq2[*configs.Publish, error]
 
+// importJob is an import or a clone.
+type importJob struct {
+	list    importList
+	cause   events.Cause
+	message string // of a successful response
+
+	ignored []archive.Skipped
+	missing *[]string // the IDs of a clone's sources that do not exist; complete once list was read
+	// previewed has the fingerprints that a preview gave the configs of list, comma-separated, or is empty.
+	previewed string
+}
+
 // collectImport returns the configs to import. It reserves memory for them, and for the existing ones,
 // which the store reads all at once.
-func (r *request) collectImport(from importList) (list []*configs.Publish, err error) {
-	for p, err := range from {
+func (r *request) collectImport(job importJob) (list []*configs.Publish, err error) {
+	for p, err := range job.list {
 		if err != nil {
 			return nil, err
 		}
@@ -179,8 +192,10 @@ func (r *request) collectImport(from importList) (list []*configs.Publish, err e
 		if r.s.cfg.Configs.Encrypts(p.Key) {
 			size += 2 * len(p.Content)
 		}
-		if existing, _ := r.s.cfg.Configs.Read(p.Name); existing != nil { // an unreadable one may be replaced
-			size += existing.Size()
+		for _, v := range []configs.Variant{configs.Main, configs.Beta} {
+			if existing, _ := r.s.cfg.Configs.Read(configs.Name{Key: p.Key, Variant: v}); existing != nil { // an unreadable one may be replaced
+				size += existing.Size()
+			}
 		}
 		if err := r.reserveItem(size); err != nil {
 			return nil, err
@@ -191,9 +206,9 @@ func (r *request) collectImport(from importList) (list []*configs.Publish, err e
 }
 
 // importAll imports configs and responds with the outcome, including the ignored entries.
-func (r *request) importAll(from importList, ignored []archive.Skipped, cause events.Cause, message string) error {
+func (r *request) importAll(job importJob) error {
 	if r.springBool("preview", false) {
-		return r.previewImport(from, ignored, cause)
+		return r.previewImport(job)
 	}
 	policy, ok := configs.ParsePolicy(r.stringOr("policy", ""))
 	if !ok {
@@ -203,14 +218,20 @@ func (r *request) importAll(from importList, ignored []archive.Skipped, cause ev
 	if r.err != nil {
 		return r.err
 	}
-	list, err := r.collectImport(from)
+	list, err := r.collectImport(job)
 	if err != nil {
 		return err
 	}
-	if len(list) == 0 {
-		return r.rejectImport(codeEmptyImport, ignored...)
+	if job.previewed != "" {
+		editor.ImportWhile, err = r.asPreviewed(list, job.previewed)
+		if err != nil {
+			return err
+		}
 	}
-	m, err := editor.Import(r.context(cause), list, policy)
+	if len(list) == 0 {
+		return r.rejectImport(codeEmptyImport, job.ignored...)
+	}
+	m, err := editor.Import(r.context(job.cause), list, policy)
 	if err != nil {
 		return err
 	}
@@ -220,11 +241,14 @@ func (r *request) importAll(from importList, ignored []archive.Skipped, cause ev
 		Failed  []configName `json:"failData,omitempty"`
 		Skipped []configName `json:"skipData,omitempty"`
 		unrecognized
-	}{Done: m.Imported, Failed: configNames(m.Failed), Skipped: configNames(m.Skipped), unrecognized: unrecognizedOf(ignored)}
+	}{Done: m.Imported, Failed: configNames(m.Failed), Skipped: configNames(m.Skipped), unrecognized: unrecognizedOf(job.ignored)}
 	if policy == configs.Skip {
 		out.Skips = len(m.Skipped)
 	}
-	return r.restResult(fasthttp.StatusOK, message, out)
+	if job.previewed != "" { // Nacos counts the unchanged configs too
+		out.Done -= len(m.Unchanged)
+	}
+	return r.restResult(fasthttp.StatusOK, job.message, out)
 }
 
 // hasNamespace reports whether the target namespace of an import or clone exists.
@@ -235,6 +259,7 @@ func (r *request) hasNamespace(id string) bool {
 
 func (r *request) importConfigs() error {
 	namespace := configs.Namespace(r.stringOr("namespace", ""))
+	previewed := r.stringOr("fingerprints", "")
 	if r.err != nil {
 		return r.err
 	}
@@ -268,7 +293,7 @@ func (r *request) importConfigs() error {
 			}
 		}
 	}
-	return r.importAll(unpacked, ignored, events.Import, "导入成功")
+	return r.importAll(importJob{list: unpacked, cause: events.Import, message: "导入成功", ignored: ignored, previewed: previewed})
 }
 
 // maxCloned limits the number of configs in one clone request.
@@ -286,6 +311,8 @@ func (r *request) cloneConfigs() error {
 		// The same in the v3 admin API.
 		ConfigID                      json.Number
 		TargetDataID, TargetGroupName string
+		// Nactor only.
+		Fingerprint string
 	}
 	if err := jsonlimit.Unmarshal(r.Request.Body(), &requested); err != nil {
 		return errdefs.Invalid(`the body must list the configs to clone, as in [{"cfgId":"1"}]`)
@@ -301,26 +328,36 @@ func (r *request) cloneConfigs() error {
 	case !r.hasNamespace(namespace):
 		return r.rejectImport(codeNoNamespace)
 	}
+	job := importJob{cause: events.Clone, message: "Clone Completed Successfully", missing: new([]string)}
 	var clones []clone
+	var fingerprints []string
 	for _, a := range requested {
+		if a.Fingerprint != "" {
+			fingerprints = append(fingerprints, a.Fingerprint)
+		}
 		id, _ := cmp.Or(a.ID, a.ConfigID).Int64() // an invalid ID is treated as unknown
 		k, ok := r.s.cfg.Configs.ByID(id)
 		if !ok {
+			*job.missing = append(*job.missing, strconv.FormatInt(id, 10))
 			continue
 		}
 		if !r.admitByID(auth.Read, k) {
 			return nil
 		}
 		to := configs.NewKey(namespace, cmp.Or(a.Group, a.TargetGroupName, k.Group), cmp.Or(a.DataID, a.TargetDataID, k.DataID))
-		clones = append(clones, clone{from: k, to: to})
+		clones = append(clones, clone{id: id, from: k, to: to})
 	}
-	return r.importAll(r.readClones(clones), nil, events.Clone, "Clone Completed Successfully")
+	job.list, job.previewed = r.readClones(clones, job.missing), strings.Join(fingerprints, ",")
+	return r.importAll(job)
 }
 
-type clone struct{ from, to configs.Key }
+type clone struct {
+	id       int64
+	from, to configs.Key
+}
 
-// readClones yields the copies of the sources that still exist.
-func (r *request) readClones(clones []clone) importList {
+// readClones yields the copies of the sources that still exist, and adds the IDs of the others to missing.
+func (r *request) readClones(clones []clone, missing *[]string) importList {
 	return func(yield func(*configs.Publish, error) bool) {
 		var source *configs.Config
 		for _, c := range clones {
@@ -331,7 +368,9 @@ func (r *request) readClones(clones []clone) importList {
 					return
 				}
 			}
-			if source != nil && !yield(source.Copy(c.to.Namespace, c.to.Group, c.to.DataID), nil) {
+			if source == nil {
+				*missing = append(*missing, strconv.FormatInt(c.id, 10))
+			} else if !yield(source.Copy(c.to.Namespace, c.to.Group, c.to.DataID), nil) {
 				return
 			}
 		}

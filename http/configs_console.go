@@ -7,11 +7,9 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/configs"
-	"nactor/internal/configs/archive"
 	"nactor/internal/configs/center"
 	"nactor/internal/configs/syntax"
 	"nactor/internal/errdefs"
-	"nactor/internal/events"
 	"nactor/internal/naming"
 	"nactor/internal/sys/ipaddr"
 )
@@ -133,91 +131,6 @@ func (r *request) listGrayReleases() error {
 		out = append(out, item)
 	}
 	return r.result(out)
-}
-
-// syntaxError is what is wrong with the content of a config to import.
-type syntaxError struct {
-	Format    string `json:"format,omitempty"`
-	Line      int    `json:"line,omitempty"`
-	Reason    string `json:"reason,omitempty"`
-	Unchecked bool   `json:"unchecked,omitempty"` // for lack of memory
-}
-
-// syntaxChecker returns a function that checks one config at a time, and so reserves memory only for the largest.
-func (r *request) syntaxChecker() func(*configs.Publish) *syntaxError {
-	largest := 0
-	return func(p *configs.Publish) *syntaxError {
-		if p.EncryptedDataKey != "" { // the content is ciphertext
-			return nil
-		}
-		if size := len(p.Content); size > largest {
-			if r.reserveMemory(int64(size-largest)*syntax.MemoryPerByte) != nil {
-				return &syntaxError{Unchecked: true}
-			}
-			largest = size
-		}
-		kind := ""
-		if p.Type != nil {
-			kind = *p.Type
-		}
-		if problem := syntax.Check(p.DataID, kind, p.Content); problem != nil {
-			return &syntaxError{Format: problem.Kind, Line: problem.Line, Reason: problem.Reason}
-		}
-		return nil
-	}
-}
-
-// previewImport is a dry run of an import: it reports what would happen to each config.
-func (r *request) previewImport(list importList, ignored []archive.Skipped, cause events.Cause) error {
-	type item struct {
-		configName
-		Exists bool `json:"exists"`
-		Same   bool `json:"same"` // the existing content is identical
-		Gray   bool `json:"hasGrayRelease,omitempty"`
-		// Content is for a diff. A clone has none: its sources can be read, and have no limit in total.
-		Content string `json:"content,omitempty"`
-		// The checksums of both sides show whether a reviewed diff is still current.
-		OldMD5 string `json:"oldMd5,omitempty"`
-		NewMD5 string `json:"newMd5,omitempty"`
-
-		SyntaxError *syntaxError `json:"syntaxError,omitempty"`
-	}
-	items := []item{}
-	checkSyntax := r.syntaxChecker()
-	for p, err := range list {
-		if err != nil {
-			return err
-		}
-		if err := r.s.cfg.Configs.Check(p); err != nil {
-			return errdefs.Rejected("%s/%s: %w", errdefs.Excerpt(p.Group), errdefs.Excerpt(p.DataID), err)
-		}
-		i := item{configName: configName{p.DataID, p.Group}}
-		e := r.s.cfg.Configs.Entry(p.Key)
-		i.Exists = e != nil && e.Main != nil
-		if i.Exists && r.allowsConfig(auth.Read, p.Key) {
-			md5 := r.s.cfg.Configs.StoredMD5(p.Key, configs.Caller{}, configs.MD5(p.Content))
-			i.Same = e.Main.MD5 == md5
-			i.Gray = e.HasGrayRelease()
-			if !i.Same {
-				i.OldMD5 = e.Main.MD5
-				i.NewMD5 = md5
-			}
-		}
-		if cause == events.Import && i.Exists && !i.Same {
-			if err := r.reserveText(p.Content); err != nil {
-				return err
-			}
-			i.Content = p.Content
-		}
-		if !i.Same {
-			i.SyntaxError = checkSyntax(p)
-		}
-		items = append(items, i)
-	}
-	return r.result(struct {
-		Items []item `json:"items"`
-		unrecognized
-	}{items, unrecognizedOf(ignored)})
 }
 
 // listDeleted lists the deleted configs that can be restored from the history, by name.

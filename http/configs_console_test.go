@@ -26,10 +26,13 @@ func TestConsoleConfigEndpoints(t *testing.T) {
 		cloneBody += fmt.Sprintf(`{"cfgId":"%d"},`, r.server.cfg.Configs.Entry(configs.NewKey("", "G", name)).Main.ID)
 	}
 	cloneBody = strings.TrimSuffix(cloneBody, ",") + "]"
+	const preview = "/v1/cs/configs?clone=true&preview=true&tenant=prod"
 	for _, tt := range []struct{ method, target, body, want string }{
-		{"POST", "/v1/cs/configs?clone=true&preview=true&tenant=prod", cloneBody,
-			`"items":[{"dataId":"new.txt","group":"G","exists":false,"same":false},{"dataId":"same.txt","group":"G","exists":true,"same":true},{"dataId":"other.txt","group":"G","exists":true,"same":false,` +
-				fmt.Sprintf(`"oldMd5":%q,"newMd5":%q}]`, configs.MD5("b"), configs.MD5("a"))},
+		{"POST", preview, cloneBody, `"items":[{"dataId":"new.txt","group":"G","exists":false,"same":false,"fingerprint":"`},
+		{"POST", preview, cloneBody, `{"dataId":"same.txt","group":"G","exists":true,"same":true,"sameContent":true,"fingerprint":"`},
+		{"POST", preview, cloneBody, `{"dataId":"other.txt","group":"G","exists":true,"same":false,` +
+			fmt.Sprintf(`"oldMd5":%q,"newMd5":%q,"details":[{"name":"config_tags","old":"","new":"red"}],`, configs.MD5("b"), configs.MD5("a"))},
+		{"POST", preview, `[{"cfgId":"999"}]`, `"items":[],"missingIds":["999"]`},
 		{"GET", "/v1/cs/configs?dataId=other.txt&group=G&tenant=prod", "", "b"}, // a preview changes nothing
 		{"GET", "/v1/cs/configs/releases?dataId=same.txt&group=G", "", `"data":[{"tag":"","betaIps":"10.0.0.5","type":"text",`},
 		{"GET", "/v1/cs/configs/releases?dataId=same.txt&group=G", "", `{"tag":"green","betaIps":"","type":"text",`},
@@ -44,11 +47,11 @@ func TestConsoleConfigEndpoints(t *testing.T) {
 	}
 	r.publish(t, "dataId=broken&group=G&type=json&content={")
 	broken := fmt.Sprintf(`[{"cfgId":"%d"}]`, r.server.cfg.Configs.Entry(configs.NewKey("", "G", "broken")).Main.ID)
-	if a := r.send("POST", "/v1/cs/configs?clone=true&preview=true&tenant=prod", broken); !strings.Contains(a.body, `"syntaxError":{"format":"json","line":1,`) {
+	if a := r.send("POST", preview, broken); !strings.Contains(a.body, `"syntaxError":{"format":"json","line":1,`) {
 		t.Errorf("the preview of invalid JSON: %v", a)
 	}
 	badName := strings.Replace(cloneBody, "{", `{"dataId":"a b",`, 1)
-	if a := r.send("POST", "/v1/cs/configs?clone=true&preview=true&tenant=prod", badName); !strings.Contains(a.body, "invalid dataId") {
+	if a := r.send("POST", preview, badName); !strings.Contains(a.body, "invalid dataId") {
 		t.Errorf("the preview of a copy with an invalid name: %v", a)
 	}
 }

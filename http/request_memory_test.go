@@ -19,6 +19,7 @@ import (
 	"nactor/internal/configs/center"
 	"nactor/internal/configs/configstest"
 	"nactor/internal/mcp"
+	"nactor/internal/naming"
 	"nactor/internal/sys/jsonlimit"
 )
 
@@ -191,13 +192,14 @@ func TestClonePreviewHoldsOneSource(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := handlerRig(t, func(c *Config) { c.Configs = service })
+	r.registry.namespaces = []naming.Namespace{{ID: "prod"}}
 	var clones []string
 	for i := range 5 {
 		key := configs.NewKey("", "G", fmt.Sprint("c", i))
 		r.putConfig(configs.Name{Key: key}, strings.Repeat("x", 100))
 		clones = append(clones, fmt.Sprintf(`{"cfgId":"%d"}`, service.Entry(key).Main.ID))
 	}
-	a := r.send(post, "/v1/cs/configs?clone=true&preview=true&tenant=", "["+strings.Join(clones, ",")+"]")
+	a := r.send(post, "/v1/cs/configs?clone=true&preview=true&tenant=prod", "["+strings.Join(clones, ",")+"]")
 	if !strings.Contains(a.body, `"c4"`) || store.mostLive > 1 {
 		t.Errorf("the preview held %d sources, want 1: %v", store.mostLive, a)
 	}

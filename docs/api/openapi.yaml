@@ -2597,6 +2597,11 @@ paths:
         `import=true` publishes the configs of the archive in the form field `file` to the namespace `namespace`.
         `unrecognizedData` lists the files that cannot be imported (`itemName`, `reason`). `clone=true` copies the configs
         listed in the body, `[{"cfgId":"1"}]`, to `tenant`; `dataId` and `group` rename them.
+
+        Nactor only: to write exactly what a `preview` showed, send the `fingerprint` of each of its items: in the entries of a clone's body,
+        or in `fingerprints` for an import. If a source, a target or a target's beta release has changed since, nothing is written, and the
+        error ends with `server md5 may have changed`. Such a write keeps the details for which the source has no value, and its
+        `succCount` counts only the configs that it creates or changes.
       parameters:
       - {$ref: '#/components/parameters/dataId'}
       - {$ref: '#/components/parameters/group'}
@@ -2615,8 +2620,12 @@ paths:
         schema: {type: string, default: ABORT}
       - name: preview
         in: query
-        description: 'Dry run for `import` or `clone`: `data.items` reports whether each config exists, has the same content, and has a gray release. An item that differs has `oldMd5` and `newMd5` if the caller may read it and, for an import, the archive''s `content`. New content that is invalid has `syntaxError`, with `format`, `line` and `reason`, or `unchecked` if the node lacks the memory.'
+        description: 'Dry run for `import` or `clone`: `data.items` reports whether each config `exists`, and its `fingerprint`. If the caller may read the config, the item also says whether it stays the `same`, has the `sameContent` and `hasGrayRelease`, and lists the `details` that change (`name`, `old`, `new`). Content that differs has `oldMd5` and `newMd5` and, for an import, the archive''s `content`. `data.missingIds` lists the sources of a clone that do not exist. New content that is invalid has `syntaxError`, with `format`, `line` and `reason`, or `unchecked` if the node lacks the memory.'
         schema: {type: boolean, default: false}
+      - name: fingerprints
+        in: query
+        description: The fingerprints of an import's preview, in its order and comma-separated. Send a long list as a form field.
+        schema: {type: string}
       - name: namespace
         in: query
         description: Target namespace of an import.

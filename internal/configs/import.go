@@ -27,9 +27,10 @@ func ParsePolicy(s string) (Policy, bool) {
 
 // ImportResult is the outcome of an import.
 type ImportResult struct {
-	Imported int
-	Failed   []Key // the existing config that aborted the import
-	Skipped  []Key
+	Imported  int
+	Unchanged []Key // those of Imported that were as requested already
+	Failed    []Key // the existing config that aborted the import
+	Skipped   []Key
 }
 
 // maxImportBytes limits what one import writes: the new contents, plus the replaced ones for the
@@ -75,6 +76,9 @@ func PlanImport(list []*Publish, current []*Config, policy Policy, at int64) (c 
 		c.Write, c.History = append(c.Write, one.Write...), append(c.History, one.History...)
 		c.Repeated = append(c.Repeated, one.Repeated...)
 		result.Imported++
+		if one.Empty() {
+			result.Unchanged = append(result.Unchanged, p.Key)
+		}
 	}
 	if size > maxImportBytes && len(c.Write) > 1 { // a single config is written as usual
 		const message = "the import would write %d bytes, at most %d can be written at once: nothing was imported, split it"

@@ -160,20 +160,7 @@ func (p *Publish) Apply(current *Config, at int64) (Changes, error) {
 	}
 	next.MD5 = MD5(next.Content)
 	next.Created = cmp.Or(p.Created, next.Created)
-	set(&next.AppName, p.AppName)
-	set(&next.Type, p.Type)
-	switch p.Variant {
-	case Main:
-		set(&next.Desc, p.Desc)
-		set(&next.Use, p.Use)
-		set(&next.Effect, p.Effect)
-		set(&next.Schema, p.Schema)
-		if p.Tags != nil {
-			next.Tags = *p.Tags
-		}
-	case Beta:
-		next.IPs = p.IPs
-	}
+	p.setDetails(&next)
 	if current != nil && same(current, &next) {
 		return Changes{Repeated: []*HistoryEntry{newHistoryEntry(current, Updated, at, p.By)}}, nil
 	}
@@ -187,6 +174,24 @@ func (p *Publish) Apply(current *Config, at int64) (Changes, error) {
 		c.History = []*HistoryEntry{newHistoryEntry(current, Updated, at, p.By)}
 	}
 	return c, nil
+}
+
+// setDetails sets the attributes that the request has, and that its variant stores.
+func (p *Publish) setDetails(c *Config) {
+	set(&c.AppName, p.AppName)
+	set(&c.Type, p.Type)
+	switch p.Variant {
+	case Main:
+		set(&c.Desc, p.Desc)
+		set(&c.Use, p.Use)
+		set(&c.Effect, p.Effect)
+		set(&c.Schema, p.Schema)
+		if p.Tags != nil {
+			c.Tags = *p.Tags
+		}
+	case Beta:
+		c.IPs = p.IPs
+	}
 }
 
 func set(field *string, value *string) {

@@ -12,6 +12,10 @@ import (
 // if absent. It is atomic with the write, and may be called more than once.
 type Condition func(main, gray *configs.Summary) bool
 
+// ImportCondition is the [Condition] for config i of an import. It gets the stored config and its beta
+// release.
+type ImportCondition func(i int, main *configs.Config, beta *configs.Summary) bool
+
 // Check validates a write without executing it.
 func (s *Service) Check(p *configs.Publish) error { return s.check(p) }
 
@@ -55,15 +59,9 @@ func (s *Service) RemoveWhile(ctx context.Context, name configs.Name, by configs
 func (s *Service) changeWhile(ctx context.Context, gray configs.Name, holds Condition,
 	compute func(main, gray *configs.Config, at int64) (configs.Changes, error),
 ) error {
-	summary := func(c *configs.Config) *configs.Summary {
-		if c == nil {
-			return nil
-		}
-		return &c.Summary
-	}
 	held := false
 	err := s.change(ctx, []configs.Name{{Key: gray.Key}, gray}, func(current []*configs.Config, at int64) (configs.Changes, error) {
-		held = holds(summary(current[0]), summary(current[1]))
+		held = holds(summaryOrNil(current[0]), summaryOrNil(current[1]))
 		if !held {
 			return configs.Changes{}, nil // no error, so that this node's copy is refreshed
 		}
@@ -73,4 +71,11 @@ func (s *Service) changeWhile(ctx context.Context, gray configs.Name, holds Cond
 		return errdefs.Rejected("nothing was written: %w", configs.ErrStale)
 	}
 	return err
+}
+
+func summaryOrNil(c *configs.Config) *configs.Summary {
+	if c == nil {
+		return nil
+	}
+	return &c.Summary
 }

@@ -17,7 +17,8 @@ type Editor struct {
 	author  configs.Author
 	note    func(audit.Action)
 
-	While Condition // for Publish, on the config and its beta release; may be nil
+	While       Condition       // for Publish, on the config and its beta release; may be nil
+	ImportWhile ImportCondition // for Import; may be nil
 }
 
 // Editor returns the editor for one request. note gets an action for each change.
@@ -72,13 +73,18 @@ func (e Editor) Import(ctx context.Context, list []*configs.Publish, policy conf
 		}
 		list[i] = encrypted
 	}
-	result, err := e.service.Import(ctx, list, policy)
+	result, err := e.service.importWhile(ctx, list, policy, e.ImportWhile)
 	if err != nil {
 		return result, err
 	}
 	unwritten := map[configs.Key]bool{}
 	for _, k := range slices.Concat(result.Failed, result.Skipped) {
 		unwritten[k] = true
+	}
+	if e.ImportWhile != nil { // its preview has promised to leave these alone
+		for _, k := range result.Unchanged {
+			unwritten[k] = true
+		}
 	}
 	for _, p := range list {
 		if !unwritten[p.Key] {

@@ -463,6 +463,12 @@ func (s *Service) RemoveIf(ctx context.Context, n configs.Name, md5 string, by c
 
 // Import publishes configs atomically. One invalid config fails the whole import.
 func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy configs.Policy) (configs.ImportResult, error) {
+	return s.importWhile(ctx, list, policy, nil)
+}
+
+// importWhile is like [Service.Import], but fails with [configs.ErrStale] unless the condition, which
+// may be nil, holds for each config.
+func (s *Service) importWhile(ctx context.Context, list []*configs.Publish, policy configs.Policy, holds ImportCondition) (configs.ImportResult, error) {
 	var result configs.ImportResult
 	names := make([]configs.Name, len(list))
 	for i, p := range list {
@@ -471,13 +477,24 @@ func (s *Service) Import(ctx context.Context, list []*configs.Publish, policy co
 		}
 		names[i] = p.Name
 	}
+	read := slices.Clone(names)
+	if holds != nil {
+		for _, n := range names {
+			read = append(read, configs.Name{Key: n.Key, Variant: configs.Beta})
+		}
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
 	defer cancel()
 	var replaced []*configs.Config
 	var written configs.Changes
 	at := time.Now()
 	err := s.admit(ctx, list, func(limits map[configs.Scope]configs.Capacity) error {
-		return s.cfg.Store.Change(ctx, names, func(current []*configs.Config) (c configs.Changes, err error) {
+		return s.cfg.Store.Change(ctx, read, func(current []*configs.Config) (c configs.Changes, err error) {
+			for i, beta := range current[len(list):] {
+				if !holds(i, current[i], summaryOrNil(beta)) {
+					return c, errdefs.Rejected("nothing was written, because %s is not as previewed: %w", list[i].Key, configs.ErrStale)
+				}
+			}
 			c, result, err = configs.PlanImport(list, current, policy, time.Now().UnixMilli())
 			c.Limits = limits
 			replaced, written = current, c
