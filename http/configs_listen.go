@@ -87,7 +87,7 @@ func (r *request) listenToConfigs() error {
 	for i := range probes {
 		p, key := &probes[i], probes[i].Key()
 		p.MD5 = r.s.cfg.Configs.StoredMD5(key, caller, p.MD5)
-		if r.s.cfg.Configs.Entry(key).Outdates(caller, p.MD5) {
+		if r.s.cfg.Configs.Outdates(key, caller, p.MD5) {
 			changed = append(changed, *p)
 		}
 	}

@@ -6,11 +6,25 @@ import (
 	"os"
 	"path/filepath"
 
+	"nactor/cmd/nactor/exit"
 	"nactor/internal/settings"
 	"nactor/persistence/database"
 	"nactor/persistence/file"
 	"nactor/persistence/records"
 )
+
+// checkDerby refuses to create an embedded store beside the data of a Nacos with Derby. The server would
+// be ready without any of that Nacos's configs and users.
+func checkDerby(cfg *settings.Config) error {
+	derby := filepath.Join(cfg.DataDir(), "derby-data")
+	_, noDerby := os.Stat(derby)
+	_, noStore := os.Stat(filepath.Join(cfg.DataDir(), file.DatabaseFile))
+	if cfg.Storage == settings.External || noDerby != nil || noStore == nil {
+		return nil
+	}
+	return exit.With(exit.Data, fmt.Errorf("%s has the data of a Nacos with Derby, which Nactor cannot read, so it would serve no configs. "+
+		"To keep them, see docs/migration.md#keep-the-address-without-the-database. To start empty, move that directory away", derby))
+}
 
 // KeepEmbedded implements [settings.Options.KeepEmbedded].
 func KeepEmbedded(cfg *settings.Config) (reason string) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"nactor/cmd/nactor/exit"
 	"nactor/internal/naming"
 	"nactor/internal/settings"
 	"nactor/persistence/standalone"
@@ -39,5 +40,26 @@ func TestKeepEmbedded(t *testing.T) {
 	expect("a database was used", "", os.WriteFile(filepath.Join(copyDir, "tables.json"), nil, 0o600))
 	if len(cfg.Warnings) != 1 {
 		t.Errorf("warnings about the data left behind: %q", cfg.Warnings)
+	}
+}
+
+func TestDerbyHomeIsRefused(t *testing.T) {
+	n := &Node{}
+	n.cfg = &settings.Config{Home: t.TempDir(), Storage: settings.Embedded}
+	if err := os.MkdirAll(filepath.Join(n.cfg.DataDir(), "derby-data"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := n.openBolt(); exit.Code(err) != exit.Data || !strings.Contains(err.Error(), "docs/migration.md") {
+		t.Errorf("without a store: %v", err)
+	}
+	if err := checkDerby(&settings.Config{Home: n.cfg.Home, Storage: settings.External}); err != nil {
+		t.Errorf("with a database: %v", err)
+	}
+	store, err := standalone.Open(standalone.Options{Dir: n.cfg.DataDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(store.Close(), checkDerby(n.cfg)); err != nil {
+		t.Errorf("with a store: %v", err)
 	}
 }

@@ -43,6 +43,9 @@ func (n *Node) openStore(context.Context) (err error) {
 }
 
 func (n *Node) openBolt() error {
+	if err := checkDerby(n.cfg); err != nil {
+		return err
+	}
 	bolt, err := standalone.Open(standalone.Options{
 		Dir:     n.cfg.DataDir(),
 		Logger:  n.logs.Raft,

@@ -54,12 +54,13 @@ func notify(all []notification) {
 }
 
 // notifications returns a notification for each listener whose copy differs from e.
-func (t *topic) notifications(k configs.Key, e *configs.Entry) (out []notification) {
+func (s *Service) notifications(k configs.Key, e *configs.Entry) (out []notification) {
+	t := s.topics[k]
 	if t == nil {
 		return nil
 	}
 	for l, has := range t.copies {
-		if e.Outdates(l.callerWith(has.tag), has.md5) {
+		if s.outdates(k, e, l.callerWith(has.tag), has.md5) {
 			out = append(out, notification{l, k})
 		}
 	}
@@ -90,9 +91,13 @@ func (l *Listener) AddTagged(k configs.Key, md5, tag string) (differs bool, err 
 		t = &topic{key: k, hash: naming.Mix(naming.Hash(k.String())), copies: map[*Listener]clientCopy{}}
 	}
 	entry, caller := s.entries[k], l.callerWith(tag)
-	differs = entry.Outdates(caller, md5)
+	differs = s.outdates(k, entry, caller, md5)
 	current := entry.MD5(caller)
-	if current != md5 {
+	switch {
+	case current == md5:
+	case !differs && current == "": // so that a restore of its copy is no change
+		current = strings.Clone(md5)
+	default:
 		current = UnknownMD5
 	}
 	if _, listening := t.copies[l]; !listening {
@@ -130,7 +135,7 @@ func (l *Listener) Stale(k configs.Key) bool {
 		return false
 	}
 	has, listens := t.copies[l]
-	return listens && s.entries[k].Outdates(l.callerWith(has.tag), has.md5)
+	return listens && s.outdates(k, s.entries[k], l.callerWith(has.tag), has.md5)
 }
 
 // Remove stops listening to a config.

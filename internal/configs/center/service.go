@@ -61,6 +61,8 @@ type Service struct {
 	byID    map[int64]configs.Key
 	counts  map[string]int // number of configs by namespace
 	topics  map[configs.Key]*topic
+	// withdrawn has the missing configs whose listeners are notified, with the time; see deletions.go.
+	withdrawn map[configs.Key]int64
 	// listens is the number of (listener, topic) pairs.
 	listens    int
 	exits      exitLog
@@ -95,8 +97,8 @@ func New(cfg Config) (*Service, error) {
 	}
 	s := &Service{
 		cfg: cfg, entries: map[configs.Key]*configs.Entry{}, byID: map[int64]configs.Key{}, counts: map[string]int{},
-		topics: map[configs.Key]*topic{},
-		dirty:  dirtySet{wake: wake.New(), keys: map[configs.Key]bool{}, writing: map[configs.Key]int{}},
+		topics: map[configs.Key]*topic{}, withdrawn: map[configs.Key]int64{},
+		dirty: dirtySet{wake: wake.New(), keys: map[configs.Key]bool{}, writing: map[configs.Key]int{}},
 	}
 	s.exits.id = rand.Uint64()
 	cfg.Store.OnChange(s.dirty.mark)
@@ -130,6 +132,7 @@ func (s *Service) Run(ctx context.Context) {
 				s.dirty.mark(slices.Collect(maps.Keys(keys)))
 			}
 		case <-pruneTicker.C:
+			s.forgetWithdrawals()
 			pruning.Wait()
 			pruning.Go(func() { s.pruneHistory(ctx) }) // may wait for a quorum
 		case <-ctx.Done():
@@ -214,15 +217,24 @@ func (s *Service) reloadAll() error {
 	if err != nil {
 		return err
 	}
+	withdrawn, err := s.readWithdrawals(all)
+	if err != nil { // a damaged history must not keep the configs from being served
+		s.cfg.Logger.Warn("failed to read the deletions in the config history", "err", err)
+	}
 	s.mu.Lock()
 	var u update
+	for k := range withdrawn {
+		if all[k] == nil && s.entries[k] == nil {
+			s.put(k, nil, withdrawn[k], &u)
+		}
+	}
 	for k := range s.entries {
 		if all[k] == nil {
-			s.put(k, nil, &u)
+			s.put(k, nil, withdrawn[k], &u)
 		}
 	}
 	for k, e := range all {
-		s.put(k, e, &u)
+		s.put(k, e, withdrawn[k], &u)
 	}
 	s.mu.Unlock()
 	s.loaded = true
@@ -241,9 +253,13 @@ func (s *Service) reload(k configs.Key) error {
 	if err != nil {
 		return err
 	}
+	withdrawn, err := s.readWithdrawal(k, e)
+	if err != nil { // as in reloadAll
+		s.cfg.Logger.Warn("failed to read the deletions in the config history", "err", err)
+	}
 	var u update
 	s.mu.Lock()
-	s.put(k, e, &u)
+	s.put(k, e, withdrawn, &u)
 	s.mu.Unlock()
 	notify(u.notifications)
 	s.recordFound(u.changes)
@@ -256,8 +272,8 @@ type update struct {
 	changes       []change
 }
 
-// put replaces an entry, and adds to u.
-func (s *Service) put(k configs.Key, e *configs.Entry, u *update) {
+// put replaces an entry, and adds to u. withdrawn is from [Service.readWithdrawal].
+func (s *Service) put(k configs.Key, e *configs.Entry, withdrawn int64, u *update) {
 	old := s.entries[k]
 	s.forgetPlainMD5s(k, old)
 	existed, exists := old != nil && old.Main != nil, e != nil && e.Main != nil
@@ -283,9 +299,12 @@ func (s *Service) put(k configs.Key, e *configs.Entry, u *update) {
 		}
 	}
 	if !s.loaded {
+		s.trackWithdrawal(k, e, nil, withdrawn)
 		return
 	}
-	outdated, changes := s.topics[k].notifications(k, e), changesOf(k, old, e)
+	changes := changesOf(k, old, e)
+	s.trackWithdrawal(k, e, changes, withdrawn)
+	outdated := s.notifications(k, e)
 	if len(changes) > 0 {
 		s.expectDelivery(changes[0], outdated)
 	}

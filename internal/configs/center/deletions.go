@@ -1,0 +1,96 @@
+package center
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"nactor/internal/configs"
+)
+
+// An application that is notified of a missing config discards its copy. But a config is also missing
+// from a store that is new, or waits for its restore. So with embedded storage, listeners are notified
+// only of a config that is known to have been withdrawn: deleted, or left by its gray release. This
+// node has either seen that happen, or reads it in the history.
+
+// md5Length tells the MD5 of a copy from a placeholder, such as "null", whose client has no copy to lose.
+const md5Length = 32
+
+// Outdates reports whether a caller whose copy has the given MD5 should fetch a config.
+func (s *Service) Outdates(k configs.Key, c configs.Caller, md5 string) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.outdates(k, s.entries[k], c, md5)
+}
+
+// outdates is [Service.Outdates] for the key's entry. s.mu must be held.
+func (s *Service) outdates(k configs.Key, e *configs.Entry, c configs.Caller, md5 string) bool {
+	if !e.Outdates(c, md5) {
+		return false
+	}
+	_, withdrawn := s.withdrawn[k]
+	losesCopy := e.MD5(c) == "" && len(md5) == md5Length
+	return !losesCopy || withdrawn || s.cfg.SharedStore
+}
+
+// readWithdrawal returns when the history says that a config was withdrawn (Unix ms), or 0. e is its
+// entry in the store.
+func (s *Service) readWithdrawal(k configs.Key, e *configs.Entry) (int64, error) {
+	if s.cfg.SharedStore || e != nil && e.Main != nil {
+		return 0, nil
+	}
+	list, _, err := s.History(k, 0, 1)
+	withdraws := func(h *configs.HistoryEntry) bool { return h.Op == configs.Deleted }
+	if err == nil && len(list) == 0 { // it has had only gray releases, and an update may drop addresses
+		list, _, err = s.FullHistory(k, 0, math.MaxInt32)
+		withdraws = func(h *configs.HistoryEntry) bool { return h.Op != configs.Inserted }
+	}
+	if i := slices.IndexFunc(list, withdraws); i >= 0 {
+		return list[i].Modified, err
+	}
+	return 0, err
+}
+
+// readWithdrawals is [Service.readWithdrawal] for all configs. It omits those that were not withdrawn.
+func (s *Service) readWithdrawals(all map[configs.Key]*configs.Entry) (map[configs.Key]int64, error) {
+	if s.cfg.SharedStore {
+		return nil, nil
+	}
+	keys, err := s.HistoryKeys(configs.FullHistory)
+	if err != nil {
+		return nil, err
+	}
+	times := map[configs.Key]int64{}
+	for _, k := range keys {
+		at, err := s.readWithdrawal(k, all[k])
+		if err != nil {
+			return nil, err
+		}
+		if at != 0 {
+			times[k] = at
+		}
+	}
+	return times, nil
+}
+
+// trackWithdrawal updates s.withdrawn for a config's new entry. recorded is from [Service.readWithdrawal].
+// The changes count too, because the history of a large config is written after them. s.mu must be held.
+func (s *Service) trackWithdrawal(k configs.Key, e *configs.Entry, changes []change, recorded int64) {
+	switch {
+	case s.cfg.SharedStore, e != nil && e.Main != nil:
+		delete(s.withdrawn, k)
+	case slices.ContainsFunc(changes, func(c change) bool { return c.before != nil }):
+		s.withdrawn[k] = time.Now().UnixMilli()
+	case recorded != 0:
+		s.withdrawn[k] = recorded
+	}
+}
+
+// forgetWithdrawals drops the withdrawals that are older than the history.
+func (s *Service) forgetWithdrawals() {
+	oldest := time.Now().Add(-s.cfg.HistoryRetention).UnixMilli()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	maps.DeleteFunc(s.withdrawn, func(_ configs.Key, at int64) bool { return at < oldest })
+}
