@@ -278,6 +278,11 @@ func (r *request) casModified() center.Condition {
 	}
 }
 
+// fromDirectory reports whether the request has the [configs.DirectoryHeader].
+func (r *request) fromDirectory() bool {
+	return len(r.Request.Header.Peek(configs.DirectoryHeader)) > 0
+}
+
 // editor returns what executes the request's changes to configs. It reads parameters.
 func (r *request) editor() center.Editor { return r.s.cfg.Configs.Editor(r.author(), r.note) }
 
@@ -288,6 +293,9 @@ func (r *request) publishConfig() error {
 	content := r.springString("content")
 	p := configs.NewPublish(r.configKey(), content, r.publishParam)
 	p.CAS, p.MayBePlain = r.casMD5(), true
+	if r.fromDirectory() { // an update of a plan must not undo a deletion since
+		p.Source, p.MustExist = configs.Applied, p.CAS != "" && p.CAS != configs.AbsentMD5
+	}
 	editor := r.editor()
 	editor.While = r.casModified()
 	if editor.While != nil && p.Variant != configs.Main && p.Variant != configs.Beta {

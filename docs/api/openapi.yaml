@@ -2539,7 +2539,7 @@ paths:
         schema: {type: boolean, default: false}
       - name: show
         in: query
-        description: '`all` returns the config with all its metadata.'
+        description: '`all` returns the config with all its metadata. With the header `Nactor-Directory`, `directVersion` identifies a version that a client other than `nactor config apply` has published.'
         schema: {type: string}
       - name: beta
         in: query
@@ -2593,6 +2593,7 @@ paths:
         only if its current content has that MD5.
         Nactor only: with the header `Nactor-Cas-Modified: A,B`, the config must exist with the `modifyTime` A, and its beta release
         must have the `lastModified` B, which is 0 if there is none.
+        The header `Nactor-Directory` marks the version as published by `nactor config apply`, also if the content is unchanged.
 
         `import=true` publishes the configs of the archive in the form field `file` to the namespace `namespace`.
         `unrecognizedData` lists the files that cannot be imported (`itemName`, `reason`). `clone=true` copies the configs

@@ -73,6 +73,8 @@ type Config struct {
 	EncryptedDataKey string
 	// Decrypted marks a copy for a response, whose Content is the plain text. It is never stored.
 	Decrypted bool
+	// Direct means that this version is known to have the source [Direct]. [Main] only.
+	Direct bool
 
 	Use, Effect, Schema string // [Main] only
 }
@@ -91,6 +93,10 @@ func MD5(content string) string {
 	sum := md5.Sum([]byte(content))
 	return hex.EncodeToString(sum[:])
 }
+
+// AbsentMD5 is the MD5 for a compare-and-set that may only create a config: it matches no content, and
+// Nacos creates a missing config whatever the MD5.
+const AbsentMD5 = "none"
 
 // UnreadableMD5 is the MD5 of a config that exists, but whose content cannot be read.
 const UnreadableMD5 = "unreadable"

@@ -3,6 +3,7 @@ package configs
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"iter"
 	"math"
 	"slices"
@@ -33,7 +34,8 @@ type Publish struct {
 	Type, AppName, Desc, Use, Effect, Schema *string
 	Tags                                     *[]string
 
-	By Author
+	By     Author
+	Source Source
 	// FromClient applies the limits of Nacos's API to the attributes, instead of the wider ones of
 	// its tables.
 	FromClient bool
@@ -53,6 +55,30 @@ func (p *Publish) Size() int {
 		c.Tags = *p.Tags
 	}
 	return c.Size()
+}
+
+// Source says where a version of a config comes from. It lets nactor config apply tell a hotfix from
+// its own earlier work.
+type Source uint8
+
+// The sources.
+const (
+	Copied  Source = iota // from a backup or another server, which may have got it either way
+	Direct                // published by a user or an application
+	Applied               // published from a directory
+)
+
+// DirectoryHeader marks the HTTP requests of nactor config pull and apply. Their writes are [Applied],
+// and their reads get the [Config.DirectVersion].
+const DirectoryHeader = "Nactor-Directory"
+
+// DirectVersion identifies a [Direct] version, and is "" for others. The MD5 alone would not tell a
+// rollback from the version that it restores.
+func (c *Config) DirectVersion() string {
+	if !c.Direct {
+		return ""
+	}
+	return fmt.Sprintf("%d-%s", c.Modified, c.MD5)
 }
 
 // Author identifies who made a change.
@@ -127,20 +153,20 @@ func (p *Publish) Check() error {
 // it.
 var ErrStale = errors.New("server md5 may have changed")
 
+// errStale has Nacos's words, by which SDKs recognize a lost race.
 func errStale(v Variant) error {
-	kind := ""
-	switch {
-	case v == Beta:
-		kind = "beta "
-	case v != Main:
-		kind = "tag "
+	switch v {
+	case Main:
+		return errdefs.Rejected("Cas publish fail, %w.", ErrStale)
+	case Beta:
+		return errdefs.Rejected("Cas publish beta config fail,%w.", ErrStale)
 	}
-	return errdefs.Rejected("Cas publish %sconfig fail,%w.", kind, ErrStale)
+	return errdefs.Rejected("Cas publish tag config fail,%w.", ErrStale)
 }
 
 // Apply returns the store changes for the request at time at (Unix ms). current is the published
 // config, or nil. A request that changes nothing is a no-op: it adds no history and keeps the
-// modification time.
+// modification time. If it is [Applied], it still makes that the source of the current version.
 func (p *Publish) Apply(current *Config, at int64) (Changes, error) {
 	missing := current == nil && p.MustExist
 	changed := current != nil && p.CAS != "" && !current.HasMD5(p.CAS)
@@ -161,7 +187,11 @@ func (p *Publish) Apply(current *Config, at int64) (Changes, error) {
 	next.MD5 = MD5(next.Content)
 	next.Created = cmp.Or(p.Created, next.Created)
 	p.setDetails(&next)
+	next.Direct = p.Source == Direct && p.Variant == Main
 	if current != nil && same(current, &next) {
+		if current.Direct && p.Source == Applied {
+			return Changes{Write: []*Config{&next}}, nil
+		}
 		return Changes{Repeated: []*HistoryEntry{newHistoryEntry(current, Updated, at, p.By)}}, nil
 	}
 	next.Modified, next.User, next.IP = at, p.By.User, p.By.IP

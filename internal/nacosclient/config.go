@@ -58,7 +58,8 @@ type configResponse struct {
 	Content, MD5, EncryptedDataKey           string
 	Type, AppName, Desc, Use, Effect, Schema string
 	ConfigTags, BetaIPs                      string
-	Decrypted                                bool // set only by Nactor
+	Decrypted                                bool   // set only by Nactor
+	DirectVersion                            string // likewise
 }
 
 // ConfigState is what a server has under one key.
@@ -78,6 +79,9 @@ type ConfigState struct {
 
 // Decrypted reports whether the server is Nactor, and encrypts and decrypts the config.
 func (s *ConfigState) Decrypted() bool { return s.main.Decrypted }
+
+// DirectVersion returns the [configs.Config.DirectVersion]. Only a [ConfigAPI] gets it, and only from Nactor.
+func (s *ConfigState) DirectVersion() string { return s.main.DirectVersion }
 
 // DataKey returns the key that the config is stored with, or "".
 func (s *ConfigState) DataKey() string { return s.main.EncryptedDataKey }

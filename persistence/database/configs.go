@@ -243,7 +243,8 @@ func (q session) remove(n configs.Name) error {
 // publish writes c in place of old, which is nil for a new config.
 func (q session) publish(c, old *configs.Config) error {
 	at := c.Modified
-	if old != nil {
+	onlyMark := old != nil && old.Direct && !c.Direct && c.Modified == old.Modified && c.MD5 == old.MD5
+	if old != nil && !onlyMark { // a later time would stop a rollout
 		// Java nodes ignore content whose timestamp is older than their copy's, and the column may
 		// store only whole seconds.
 		at = max(at, old.Modified+999)
@@ -253,11 +254,15 @@ func (q session) publish(c, old *configs.Config) error {
 	if isMarker(c.User) { // a backup may have it
 		user = nil
 	}
+	mark := ""
+	if c.Variant == configs.Main && !c.Direct {
+		mark = indirectMark
+	}
 	inserted := false
 	for i, t := range q.tables(c.Variant) {
 		row := []field{
 			{"content", c.Content}, {"md5", c.MD5}, {"app_name", c.AppName},
-			{"gmt_modified", q.encodeConfigTime(at)}, q.sourceIP(t.name, c.IP),
+			{"gmt_modified", q.encodeConfigTime(at)}, q.sourceIP(t.name, c.IP, mark),
 		}
 		if t.ruleColumn != "''" {
 			row = append(row, field{t.ruleColumn, t.ruleOf(c)})
@@ -361,12 +366,13 @@ func (q session) deleteTags(ids []any) error {
 	return err
 }
 
-// sourceIP truncates ip to the column's length, which is too short for IPv6 in old Nacos schemas.
-func (q session) sourceIP(table, ip string) field {
-	if maxLen := q.columns[column{table, "src_ip"}].length; maxLen > 0 && len(ip) > maxLen {
+// sourceIP returns ip followed by mark. It truncates ip to fit the column, which is too short for IPv6 in
+// old Nacos schemas.
+func (q session) sourceIP(table, ip, mark string) field {
+	if maxLen := q.columns[column{table, "src_ip"}].length - len(mark); maxLen > 0 && len(ip) > maxLen {
 		ip = ip[:maxLen]
 	}
-	return field{"src_ip", orNull(ip)}
+	return field{"src_ip", orNull(ip + mark)}
 }
 
 func orNull(s string) any {

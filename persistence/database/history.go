@@ -179,7 +179,7 @@ func (q session) insertHistory(p *configs.HistoryEntry) error {
 		{"id", max(0, p.ConfigID)}, // unlike in config_info, the column is unsigned
 		{"data_id", p.DataID}, {"group_id", p.Group}, {"tenant_id", q.tenantOf(p.Key)},
 		{"app_name", p.AppName}, {"content", p.Content}, {"md5", p.MD5},
-		{"gmt_modified", at}, {"src_user", orNull(p.By.User)}, q.sourceIP(historyTable, p.By.IP), {"op_type", string(p.Op)},
+		{"gmt_modified", at}, {"src_user", orNull(p.By.User)}, q.sourceIP(historyTable, p.By.IP, ""), {"op_type", string(p.Op)},
 	})
 	if err != nil {
 		return err

@@ -112,6 +112,9 @@ func (q session) readConfigs(t *configTable, keys []configs.Key, lock bool) (map
 			c.MD5 = configs.UnreadableMD5
 		}
 		c.IPs, c.Created, c.Modified = t.betaIPs(variant, rule), q.decodeConfigTime(created), q.decodeConfigTime(modified)
+		var marked bool
+		c.IP, marked = strings.CutSuffix(c.IP, indirectMark)
+		c.Direct = t == mainTable && !marked && c.Modified > q.marksSince.Load()
 		byID[c.ID] = c
 		all = append(all, rowSummary{
 			id: c.ID, name: name, md5: c.MD5, modified: c.Modified,

@@ -36,7 +36,7 @@ func testPlatform(t *testing.T, platform string) {
 	server := databasetest.Start(t, platform)
 	t.Run("running", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T, *databasetest.Server){
-			"primary keys": testPrimaryKeys, "account columns": testAccountColumns, "unreadable accounts": testUnreadableAccounts,
+			"marks": testMarks, "primary keys": testPrimaryKeys, "account columns": testAccountColumns, "unreadable accounts": testUnreadableAccounts,
 			"configurations": testConfigurations, "open errors": testOpenErrors, "nacos": testNacos, "gray": testGray, "recorded": testRecorded, "clock": testClock, "many rows": testManyRows,
 			"public rows": testPublicRows, "public writes": testPublicWrites, "stays hidden": testStaysHidden,
 			"republished": testRepublished, "half copied": testHalfCopied,
@@ -104,6 +104,30 @@ func testConfigurations(t *testing.T, server *databasetest.Server) {
 		s, stop := open(t, o)
 		return s.Configurations(), stop
 	})
+}
+
+// A row without a mark is direct only if it is newer than the node's first start.
+func testMarks(t *testing.T, server *databasetest.Server) {
+	d := server.Create(t, "marks")
+	_, stop := open(t, options(t, d))
+	stop()
+	o := options(t, d)
+	for i, dataID := range []string{"before", "after"} {
+		at := time.Now().UTC().Add(time.Duration(i-2) * time.Hour).Format(time.DateTime)
+		d.Exec(t, "INSERT INTO config_info (data_id, gmt_create, gmt_modified, group_id, tenant_id, content, encrypted_data_key) "+
+			"VALUES ('"+dataID+"', '"+at+"', '"+at+"', 'G', '', 'x', '')")
+		_, stop = open(t, o)
+		stop()
+	}
+	s, stop := open(t, o)
+	defer stop()
+	for dataID, want := range map[string]bool{"before": false, "after": true} {
+		key := configs.Key{Group: "G", DataID: dataID}
+		s.Refresh(t.Context(), key)
+		if c, err := s.Configurations().Get(configs.Name{Key: key}); err != nil || c == nil || c.Direct != want {
+			t.Errorf("%s: %+v, %v", dataID, c, err)
+		}
+	}
 }
 
 // Managed databases reject a table without a primary key.

@@ -122,6 +122,9 @@ type (
 		Schema   string   `json:"schema,omitempty"`
 		// Early builds of 0.1.0-dev ignore this field.
 		EncryptedDataKey string `json:"encryptedDataKey,omitempty"`
+		// DirectAt equals Modified if the version is direct. A flag would outlast its version, because
+		// 0.8.0 keeps unknown fields when it rewrites a record.
+		DirectAt *int64 `json:"directAt,omitempty"`
 	}
 	historyRecord struct {
 		ConfigID int64  `json:"configId"`
@@ -179,6 +182,7 @@ func decodeConfig(n configs.Name, key, value []byte) (*configs.Config, error) {
 	return &configs.Config{
 		Name: n, Summary: *r.summary(), Content: string(content), Created: r.Created,
 		Use: r.Use, Effect: r.Effect, Schema: r.Schema, EncryptedDataKey: r.EncryptedDataKey,
+		Direct: r.DirectAt != nil && *r.DirectAt == r.Modified,
 	}, nil
 }
 
@@ -363,10 +367,14 @@ func (c *ConfigStore) plan(settings *bbolt.Bucket, changes configs.Changes) (out
 		if id == 0 {
 			id = c.nextID(0)
 		}
-		payload, err := withContent(configRecord{
+		record := configRecord{
 			ID: id, MD5: w.MD5, Type: w.Type, AppName: w.AppName, Tags: w.Tags, IPs: w.IPs, Created: w.Created, Modified: w.Modified,
 			User: w.User, IP: w.IP, Desc: w.Desc, Use: w.Use, Effect: w.Effect, Schema: w.Schema, EncryptedDataKey: w.EncryptedDataKey,
-		}, w.Content)
+		}
+		if w.Direct {
+			record.DirectAt = &w.Modified
+		}
+		payload, err := withContent(record, w.Content)
 		if err != nil {
 			return nil, errdefs.Invalid("config %s cannot be stored: %w", w.Key, err)
 		}

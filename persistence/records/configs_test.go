@@ -52,3 +52,15 @@ func TestHistoryIsBounded(t *testing.T) {
 		t.Errorf("the newest is %+v, %v", p, err)
 	}
 }
+
+// 0.8.0 keeps the field directAt when it writes a later version, and has written none of its own.
+func TestVersionOfOlderReleaseIsNotDirect(t *testing.T) {
+	name := configs.Name{Key: configs.Key{Group: "G", DataID: "a"}}
+	key := configKey(name)
+	for _, header := range []string{`{"modified":2}`, `{"modified":2,"directAt":1}`} {
+		c, err := decodeConfig(name, key, file.Seal(file.BucketSettings, key, []byte(header+"\nx")))
+		if err != nil || c.Direct {
+			t.Errorf("%s: %+v, %v", header, c, err)
+		}
+	}
+}

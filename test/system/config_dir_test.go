@@ -209,6 +209,49 @@ func TestConfigsAsCode(t *testing.T) {
 		d.run("get x -g other", 0)
 	})
 
+	t.Run("hotfix", func(t *testing.T) {
+		d := newConfigDir(t, server)
+		for _, dataID := range []string{"a", "b", "c"} {
+			d.publish("G", dataID, "1", "")
+		}
+		d.run("pull DIR", 0)
+		for _, commit := range []string{"2", "1", "3"} { // with a revert to what was pulled
+			d.write("G/a", commit)
+			d.run("apply DIR", 0, "applied: update G/a")
+		}
+		d.publish("G", "a", "1", "") // a rollback to the pulled content is another version
+		d.write("G/b", "2")
+		d.run("apply DIR", 8, "undoes a hotfix", "to lose them\nG/a\n")
+		d.run("get b -g G --json", 0, md5Of("1"))
+		d.run("apply DIR --force", 0, "applied: update G/a")
+
+		d.publish("G", "a", "hotfix", "")
+		d.write("G/a", "hotfix")
+		before := d.run("history a -g G", 0)
+		d.run("apply DIR", 0, noChanges)
+		d.run("history a -g G", 0, before)
+		d.write("G/a", "4")
+		d.run("apply DIR", 0, "applied: update G/a")
+
+		d.publish("G", "new", "theirs", "")
+		noError(t, os.Remove(filepath.Join(d.dir, "G/c")))
+		d.run("apply DIR --prune", 8, "to lose them\nG/new\n")
+	})
+
+	t.Run("gray-releases", func(t *testing.T) {
+		d := newConfigDir(t, server)
+		d.publish("G", "a", "1", "")
+		d.publish("G", "a", "2", "")
+		d.publish("G", "a", "blue1", "tag=blue")
+		d.publish("G", "a", "blue2", "tag=blue")
+		d.publish("G", "a", "red", "tag=red")
+		ids := regexp.MustCompile(`(?m)^\d+`).FindAllString(d.run("history a -g G", 0), -1)
+		d.run("rollback a -g G "+ids[4], 1, "to restore its version, roll back change "+ids[3]+";")
+		d.run("rollback a -g G "+ids[1], 0, "this replaces the tag blue release")
+		d.run("gray promote a -g G --tag red", 0, "the clients of the tag blue release do not get this")
+		d.run("delete a -g G", 0, "this also ends the tag blue release")
+	})
+
 	// A colleague's change arrives just before each kind of write.
 	t.Run("races", func(t *testing.T) {
 		for _, victim := range []string{"a", "b", "c"} {
@@ -233,11 +276,11 @@ func TestConfigsAsCode(t *testing.T) {
 			through.server = proxy.URL
 			switch victim {
 			case "a":
-				through.run("apply DIR --prune", 8, "not applied: create G/a", "has changed since")
+				through.run("apply DIR --prune --force", 8, "not applied: create G/a", "has changed since")
 			case "b":
-				through.run("apply DIR --prune", 6, "\napplied: create G/a\nnot applied: update G/b\nnot applied: delete G/c\n")
+				through.run("apply DIR --prune --force", 6, "\napplied: create G/a\nnot applied: update G/b\nnot applied: delete G/c\n")
 			case "c":
-				through.run("apply DIR --prune", 6, "\napplied: update G/b\nnot applied: delete G/c\n")
+				through.run("apply DIR --prune --force", 6, "\napplied: update G/b\nnot applied: delete G/c\n")
 			}
 			d.run("get -g G "+victim, 0, "theirs")
 		}

@@ -16,6 +16,6 @@ func TestPruneLeavesGeneratedConfigs(t *testing.T) {
 	d.publish("mapping", "org.Shop", "shop", "")
 	d.publish("dubbo", "org.Shop:::provider:shop", "{}", "")
 	d.publish("dubbo", "org.Shop::.condition-router", "force: true", "")
-	d.run("apply DIR --prune", 0, "1 to delete", "delete dubbo/org.Shop::.condition-router", "group mcp-tools", "group mapping", "group dubbo")
-	d.run("apply DIR --prune --group dubbo", 0, "1 to delete", "delete dubbo/org.Shop:::provider:shop")
+	d.run("apply DIR --force --prune", 0, "1 to delete", "delete dubbo/org.Shop::.condition-router", "group mcp-tools", "group mapping", "group dubbo")
+	d.run("apply DIR --force --prune --group dubbo", 0, "1 to delete", "delete dubbo/org.Shop:::provider:shop")
 }

@@ -1,6 +1,7 @@
 package center
 
 import (
+	"cmp"
 	"context"
 
 	"nactor/internal/configs"
@@ -32,6 +33,7 @@ func (s *Service) PublishWhile(ctx context.Context, p *configs.Publish, gray con
 		name := configs.Name{Key: p.Key, Variant: gray}
 		return s.changeWhile(ctx, name, holds, func(main, gray *configs.Config, at int64) (configs.Changes, error) {
 			typed, current := *p, main
+			typed.Source = cmp.Or(p.Source, configs.Direct)
 			if p.Variant != configs.Main {
 				current = gray
 			}

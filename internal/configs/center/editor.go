@@ -1,6 +1,7 @@
 package center
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -28,7 +29,7 @@ func (s *Service) Editor(author configs.Author, note func(audit.Action)) Editor 
 
 // Publish is [Service.Publish].
 func (e Editor) Publish(ctx context.Context, p *configs.Publish) error {
-	p.By = e.author
+	p.By, p.Source = e.author, cmp.Or(p.Source, configs.Direct)
 	if p.ExceedsAPILimits() && e.service.repeatsEarlierVersion(p) {
 		p.FromClient = false
 	}
@@ -66,7 +67,7 @@ func (e Editor) RemoveAll(ctx context.Context, keys []configs.Key) error {
 func (e Editor) Import(ctx context.Context, list []*configs.Publish, policy configs.Policy) (configs.ImportResult, error) {
 	list = slices.Clone(list)
 	for i, p := range list {
-		p.By = e.author
+		p.By, p.Source = e.author, configs.Direct
 		encrypted, err := e.service.Encrypt(p)
 		if err != nil {
 			return configs.ImportResult{}, err
@@ -101,7 +102,7 @@ func (e Editor) Import(ctx context.Context, list []*configs.Publish, policy conf
 func (e Editor) Apply(ctx context.Context, list []*configs.Publish, md5 string) error {
 	names, actions := make([]configs.Name, len(list)), []audit.Action{}
 	for i, p := range list {
-		p.By, names[i] = e.author, p.Name
+		p.By, p.Source, names[i] = e.author, configs.Direct, p.Name
 	}
 	ctx = events.WithOrigin(ctx, withAuthor(events.OriginOf(ctx), e.author))
 	writes := slices.DeleteFunc(slices.Clone(list), func(p *configs.Publish) bool { return p.Content == "" })

@@ -86,7 +86,8 @@ func (s *Service) record(at time.Time, c change, origin events.Origin) {
 // recordWrite records what this node has written. at is when the write began, so that the event
 // precedes its deliveries. replaced has the configs that it was computed from, and nil for missing ones.
 func (s *Service) recordWrite(ctx context.Context, at time.Time, replaced []*configs.Config, written configs.Changes) {
-	if s.cfg.Events == nil {
+	onlySource := len(written.Write) == 1 && len(written.History) == 0 && replaced[0] != nil && replaced[0].Name == written.Write[0].Name
+	if s.cfg.Events == nil || onlySource {
 		return
 	}
 	before, origin := map[configs.Name]*configs.Summary{}, events.OriginOf(ctx)

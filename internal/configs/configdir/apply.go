@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"nactor/internal/configs"
 	"nactor/internal/nacosclient"
@@ -19,10 +20,6 @@ const (
 	Applied Status = "applied"
 	Unknown Status = "unknown" // the write was sent, but has no certain outcome
 )
-
-// absent is the MD5 for creating a config: it matches none, and Nacos creates a missing config
-// whatever the MD5.
-const absent = "none"
 
 // Apply makes the changes in order, and sets their status. It stops at the first failure, which is a
 // [ConflictError] if the config has changed since the plan.
@@ -39,6 +36,32 @@ func (p *Plan) Apply(ctx context.Context) error {
 		}
 		if err := p.write(context.WithoutCancel(ctx), c); err != nil { // an interrupt must not hide the outcome
 			return err
+		}
+	}
+	return nil
+}
+
+// CheckHotfixes fails with a [ConflictError] if the plan would overwrite or delete a hotfix.
+func (p *Plan) CheckHotfixes() error {
+	var names []string
+	for _, c := range p.Changes {
+		if c.Hotfix {
+			names = append(names, c.String())
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	return conflict("nothing was applied, because these configs were published on the server, and not from a directory: "+
+		"pull or copy those changes into the files, or add --plan %s to lose them\n%s", p.ID, strings.Join(names, "\n"))
+}
+
+// Adopt marks the direct versions that equal their files as applied, so that the next edit of such a
+// file does not count as undoing a hotfix. It changes nothing else.
+func (p *Plan) Adopt(ctx context.Context) error {
+	for _, state := range p.adopted {
+		if err := p.server.MarkApplied(ctx, state); err != nil && !nacosclient.Stale(err) {
+			return fmt.Errorf("mark config %s as applied: %w", state.Key, err)
 		}
 	}
 	return nil
@@ -65,7 +88,7 @@ func (c *Change) conflict() error {
 func (p *Plan) write(ctx context.Context, c *Change) (err error) {
 	switch c.Action {
 	case Create:
-		err = p.server.PutConfig(ctx, c.state.Key, c.after, absent)
+		err = p.server.PutConfig(ctx, c.state.Key, c.after, configs.AbsentMD5)
 	case Update:
 		err = p.server.PutConfig(ctx, c.state.Key, c.after, configs.MD5(c.before.Content))
 	case Delete:

@@ -37,7 +37,10 @@ type Change struct {
 	Diff         string            `json:"diff,omitempty"`       // of the content
 	Problem      string            `json:"problem,omitempty"`    // a syntax error that was forced
 	GrayReleases []configs.Variant `json:"grayReleases,omitempty"`
-	Status       Status            `json:"status"`
+	Rollout      string            `json:"rollout,omitempty"` // the ID of the rollout that it stops
+	// Hotfix means that it replaces a version that was neither applied nor pulled.
+	Hotfix bool   `json:"hotfix,omitempty"`
+	Status Status `json:"status"`
 
 	state         *nacosclient.ConfigState // when the plan was made
 	before, after *backup.Config           // nil if there is none
@@ -52,8 +55,9 @@ type Plan struct {
 	Kept      []Name    `json:"onlyOnServer,omitempty"`
 	Notes     []string  `json:"notes,omitempty"`
 
-	server *nacosclient.ConfigAPI
-	spared map[Name]bool // those of Kept that --prune leaves
+	server  *nacosclient.ConfigAPI
+	spared  map[Name]bool              // those of Kept that --prune leaves
+	adopted []*nacosclient.ConfigState // see [Plan.Adopt]
 }
 
 // Options control a plan.
@@ -155,8 +159,12 @@ func (p *Plan) add(ctx context.Context, local *checkout, k configs.Key, o Option
 		}
 	}
 	c.describe()
+	c.Hotfix = c.state.DirectVersion() != "" && !local.record.pulled(c.Name, c.state)
 	if c.Diff == "" && len(c.Attributes) == 0 {
 		p.Unchanged++
+		if c.Hotfix { // the directory has taken it over
+			p.adopted = append(p.adopted, c.state)
+		}
 		return nil
 	}
 	if err := c.check(o.Force); err != nil {
@@ -167,7 +175,7 @@ func (p *Plan) add(ctx context.Context, local *checkout, k configs.Key, o Option
 		local.note("%s is as it was pulled, so its update undoes a later change on the server", f.path)
 	}
 	if c.before != nil {
-		c.GrayReleases, err = p.server.GrayReleases(ctx, c.state)
+		c.GrayReleases, c.Rollout, err = p.server.GrayReleases(ctx, c.state)
 	}
 	p.Changes = append(p.Changes, c)
 	return err

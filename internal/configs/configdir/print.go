@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"nactor/internal/configs"
 	"nactor/internal/sys/textfile"
 )
 
@@ -20,9 +21,15 @@ func (p *Plan) String() string {
 		if c.Problem != "" {
 			fmt.Fprintf(&b, "  warning: %s\n", c.Problem)
 		}
+		if c.Hotfix {
+			fmt.Fprintln(&b, "  warning: this undoes a hotfix: the server's version was neither applied nor pulled")
+		}
 		for _, release := range c.GrayReleases {
 			effect := "its clients do not get this change"
-			if c.Action == Delete {
+			switch {
+			case release == configs.Beta && c.Rollout != "" && c.Diff != "":
+				effect = "this stops the rollout " + c.Rollout
+			case c.Action == Delete:
 				effect = "it ends too"
 			}
 			fmt.Fprintf(&b, "  warning: the config has a gray release (%s): %s\n", release, effect)

@@ -68,6 +68,7 @@ func Pull(ctx context.Context, server *nacosclient.ConfigAPI, scope Scope, dir s
 		return nil, err
 	}
 	byName, texts := map[Name]*backup.Config{}, map[Name]string{}
+	next := record{Scope: scope, Files: map[string]string{}, Direct: map[string]string{}}
 	for n, k := range keys {
 		state, config, err := read(ctx, server, k)
 		if err != nil {
@@ -75,6 +76,9 @@ func Pull(ctx context.Context, server *nacosclient.ConfigAPI, scope Scope, dir s
 		}
 		if config != nil { // or it was deleted just now
 			byName[n], texts[n] = config, config.Content
+		}
+		if version := state.DirectVersion(); version != "" {
+			next.Direct[n.String()] = version
 		}
 		if config != nil && state.Decrypted() { // no secret goes into a repository as plain text
 			config.EncryptedDataKey = state.DataKey()
@@ -103,7 +107,7 @@ func Pull(ctx context.Context, server *nacosclient.ConfigAPI, scope Scope, dir s
 		return nil, err
 	}
 	result.Configs = len(names)
-	return result, result.write(root, scope, files)
+	return result, result.write(root, next, files)
 }
 
 // planPull decides which files to write and to remove. applied has the configs' plain text, which
@@ -155,7 +159,7 @@ func planPull(root *os.Root, files, applied map[string]string, force bool) (*Pul
 }
 
 // write changes the directory. The record comes last, so that an interrupted pull can be repeated.
-func (r *PullResult) write(root *os.Root, scope Scope, files map[string]string) error {
+func (r *PullResult) write(root *os.Root, next record, files map[string]string) error {
 	for _, p := range r.Removed {
 		if err := root.Remove(p); err != nil {
 			return err
@@ -167,7 +171,6 @@ func (r *PullResult) write(root *os.Root, scope Scope, files map[string]string) 
 			return err
 		}
 	}
-	next := record{scope, map[string]string{}}
 	for p, content := range files {
 		next.Files[p] = configs.MD5(content)
 	}

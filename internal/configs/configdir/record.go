@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"nactor/internal/configs"
+	"nactor/internal/nacosclient"
 	"nactor/internal/sys/textfile"
 )
 
@@ -19,6 +20,19 @@ const recordFile = ".nactor-pull.json"
 type record struct {
 	Scope
 	Files map[string]string `json:"files"` // MD5 by path
+	// Direct has the [configs.Config.DirectVersion] of the pulled configs that have one, by name. It is
+	// nil if 0.8.0 has made the pull.
+	Direct map[string]string `json:"direct"`
+}
+
+// pulled reports whether the direct version of a config is the one that was pulled.
+func (r record) pulled(n Name, state *nacosclient.ConfigState) bool {
+	version := state.DirectVersion()
+	if r.Direct == nil {
+		_, md5, _ := strings.Cut(version, "-")
+		return md5 == r.Files[pathsOf([]Name{n})[n]]
+	}
+	return version == r.Direct[n.String()]
 }
 
 // PulledFrom returns the scope of the last pull into dir. It is zero if there was none.

@@ -111,6 +111,7 @@ func TestStore(t *testing.T, open func() (configs.Store, func())) {
 	checkHistory(t, s, key, got.ID, now)
 	checkGrayHistory(t, s, key)
 	checkConflicts(t, s, configs.Name{Key: configs.Key{Group: "G", DataID: "busy"}})
+	checkSources(t, s, now)
 
 	// The callback's error is returned.
 	two := []configs.Name{{Key: configs.Key{Group: "G", DataID: "one"}}, {Key: configs.Key{Group: "G", DataID: "two"}}}
@@ -256,5 +257,30 @@ func checkConflicts(t *testing.T, s configs.Store, n configs.Name) {
 	group.Wait()
 	if c, err := s.Get(n); err != nil || c == nil || len(c.Content) != writers*rounds {
 		t.Errorf("after %d changes: %v, %v", writers*rounds, fmt.Sprint(c), err)
+	}
+}
+
+// checkSources verifies that each version has its own source, and that marking it changes nothing else.
+func checkSources(t *testing.T, s configs.Store, now int64) {
+	name, by := configs.Name{Key: configs.Key{Group: "G", DataID: "sources"}}, configs.Author{IP: "10.0.0.1"}
+	for i, step := range []struct {
+		source  configs.Source
+		content string
+		direct  bool
+		version int64
+	}{
+		{configs.Direct, "a", true, 0}, {configs.Applied, "b", false, 1}, {configs.Direct, "b", false, 1},
+		{configs.Direct, "c", true, 3}, {configs.Copied, "c", true, 3}, {configs.Applied, "c", false, 3},
+	} {
+		publish(t, s, configs.Publish{Name: name, Content: step.content, Source: step.source, By: by}, now+int64(i)*second)
+		c, err := s.Get(name)
+		if err != nil || c.Direct != step.direct || c.IP != by.IP || c.Modified != now+step.version*second {
+			t.Errorf("step %d: %+v, %v", i, c, err)
+		}
+	}
+	if err := s.Change(t.Context(), []configs.Name{name}, func([]*configs.Config) (configs.Changes, error) {
+		return configs.Changes{Remove: []configs.Name{name}}, nil
+	}); err != nil {
+		t.Fatal(err)
 	}
 }

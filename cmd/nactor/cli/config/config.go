@@ -90,10 +90,6 @@ func (s *configScope) list(ctx context.Context, dataID, group string) ([]admin.C
 	return s.Client().SearchConfigs(ctx, configs.NewKey(s.Namespace, group, dataID))
 }
 
-// absent is the --cas value for a config that must not exist. It matches no MD5, and a
-// compare-and-set creates a missing config whatever the MD5.
-const absent = "none"
-
 // explainStale explains the error of a write whose compare-and-set has failed.
 func explainStale(k configs.Key, err error) error {
 	if api.Stale(err) {
@@ -223,7 +219,7 @@ clients can decrypt. Exits with 8 if --cas does not match.`,
 			if err != nil {
 				return err
 			}
-			if existing == nil && cas != "" && cas != absent {
+			if existing == nil && cas != "" && cas != configs.AbsentMD5 {
 				return exit.Conflictf("config %s does not exist, so --cas does not match", k)
 			}
 			encrypted := existing != nil && existing.DataKey != "" && !existing.Decrypted
@@ -238,12 +234,12 @@ clients can decrypt. Exits with 8 if --cas does not match.`,
 			if err := checkSyntax(k.DataID, next.Type, content, force || encrypted); err != nil {
 				return err
 			}
-			s.warnOfGrayReleases(cmd, k)
+			s.warnOfGrayReleases(cmd, k, bypasses)
 			return s.publish(cmd, k, next, cas)
 		},
 	})
 	f := c.Flags()
-	f.StringVar(&cas, "cas", "", "publish only if the current content has this `MD5`; "+absent+": only if the config is new")
+	f.StringVar(&cas, "cas", "", "publish only if the current content has this `MD5`; "+configs.AbsentMD5+": only if the config is new")
 	f.StringVar(&configType, "type", "", "content `type`, such as yaml (default: unchanged, or from the data ID's extension)")
 	f.BoolVar(&force, "force", false, "publish despite a syntax error, or replace encrypted content")
 	return c
@@ -300,6 +296,7 @@ Exits with 7 if it does not exist, and with 8 if --cas does not match.`,
 			if cas != "" && cas != old.MD5 && cas != configs.MD5(old.Content) { // other servers ignore the header
 				return exit.Conflictf("config %s has changed, so it was not deleted: see nactor config history", k)
 			}
+			s.warnOfGrayReleases(cmd, k, ends)
 			if err := s.Client().DeleteConfig(cmd.Context(), k, cas); err != nil {
 				return explainStale(k, err)
 			}

@@ -107,13 +107,17 @@ func configApplyCommand() *cobra.Command {
 diffs, and applies it. DIR is a pull, an unpacked export, or any GROUP/DATA_ID files.
 --prune leaves what MCP servers and Dubbo publish, unless --group names the group.
 
+It overwrites or deletes a hotfix only with --plan or --force. A hotfix is a version
+that was neither published by apply, nor pulled into DIR.
+
 Exit codes:
   0  the plan was applied, or there was nothing to do
   1  nothing was written: a file is invalid, or a request failed
   2  invalid flag
   6  it stopped halfway, and lists what was applied; with --exit-code: there are changes
   7  the namespace does not exist
-  8  nothing was written: a config has changed since the plan, or --prune would delete all`,
+  8  nothing was written: there is a hotfix, a config has changed since the plan,
+     or --prune would delete all`,
 		Example: `  # Review a change, and later apply exactly that
   nactor config apply ./configs -n prod --prune --dry-run
   nactor config apply ./configs -n prod --prune --plan 3f2a9c1e5b7d0a46`,
@@ -122,7 +126,7 @@ Exit codes:
 	f.BoolVar(&dryRun, "dry-run", false, "only print the plan")
 	f.BoolVar(&failOnChanges, "exit-code", false, "like --dry-run, but exit with 6 if the plan has changes")
 	f.BoolVar(&options.Prune, "prune", false, "delete the configs that have no file")
-	f.BoolVar(&options.Force, "force", false, "publish despite a syntax error, or replace encrypted content")
+	f.BoolVar(&options.Force, "force", false, "publish despite a syntax error, and replace hotfixes and encrypted content")
 	f.StringVar(&planID, "plan", "", "apply only if the plan still has this `ID`, which --dry-run prints")
 	return s.Command(c, func(ctx context.Context, server *api.ConfigAPI, scope configdir.Scope, dir string) error {
 		if f.Changed("plan") && planID == "" {
@@ -140,18 +144,26 @@ Exit codes:
 			text = io.Discard
 		}
 		fmt.Fprint(text, plan)
-		hasChanges := len(plan.Changes) > 0
+		hasChanges, hotfixes := len(plan.Changes) > 0, plan.CheckHotfixes()
 		switch {
 		case !hasChanges: // also if a pipeline runs again
 		case planID != "" && planID != plan.ID:
 			err = exit.Conflictf("nothing was applied: the server or the files have changed since plan %s; review the new plan", planID)
 		case failOnChanges:
 			err = exit.With(exit.Partial, exit.ErrSilent)
-		case !dryRun:
+		case dryRun:
+		case planID == "" && !options.Force && hotfixes != nil:
+			err = hotfixes
+		default:
 			err = s.Client().WithLoginHint(plan.Apply(ctx))
 			fmt.Fprint(text, plan.Outcome())
 			if err != nil && plan.Touched() {
 				err = exit.With(exit.Partial, fmt.Errorf("stopped halfway; run it again to apply the rest: %w", err))
+			}
+		}
+		if err == nil && !dryRun && !failOnChanges {
+			if err := plan.Adopt(ctx); err != nil { // the server equals the directory all the same
+				warn(c, cli.Sanitize(err.Error()))
 			}
 		}
 		if s.JSON {

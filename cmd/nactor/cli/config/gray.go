@@ -21,16 +21,49 @@ func releaseName(g admin.GrayRelease) string {
 	return "tag " + cli.Sanitize(g.Tag)
 }
 
-// warnOfGrayReleases says which clients a write does not reach.
-func (s *configScope) warnOfGrayReleases(cmd *cobra.Command, k configs.Key) {
+func warn(cmd *cobra.Command, text string) { fmt.Fprintln(cmd.ErrOrStderr(), "nactor: warning:", text) }
+
+// grayEffect says what a write does to a gray release of its config, or returns "" if that needs no warning.
+type grayEffect func(admin.GrayRelease) string
+
+// warnOfGrayReleases says, before a write, what it does to each gray release of the config.
+func (s *configScope) warnOfGrayReleases(cmd *cobra.Command, k configs.Key, effect grayEffect) {
 	list, _ := s.Client().GrayReleases(cmd.Context(), k) // Nacos has no such route
 	for _, g := range list {
-		text := fmt.Sprintf("the clients of the %s release do not get this: see nactor config gray list %s", releaseName(g), k.DataID)
-		if g.Rollout != "" {
-			text = "this stops the rollout " + cli.Sanitize(g.Rollout)
+		if text := effect(g); text != "" {
+			warn(cmd, text)
 		}
-		fmt.Fprintln(cmd.ErrOrStderr(), "nactor: warning:", text)
 	}
+}
+
+// bypasses is the effect of a publication to everyone.
+func bypasses(g admin.GrayRelease) string {
+	return cmp.Or(stopsRollout(g), fmt.Sprintf("the clients of the %s release do not get this: see nactor config gray list", releaseName(g)))
+}
+
+// ends is the effect of a deletion of the config.
+func ends(g admin.GrayRelease) string {
+	return cmp.Or(stopsRollout(g), fmt.Sprintf("this also ends the %s release", releaseName(g)))
+}
+
+// replaces returns the effect of a publication to the gray release for a tag, or to the beta release for "".
+func replaces(tag string) grayEffect {
+	return func(g admin.GrayRelease) string {
+		switch {
+		case g.Tag != tag:
+			return ""
+		case tag != "":
+			return fmt.Sprintf("this replaces the %s release", releaseName(g))
+		}
+		return cmp.Or(stopsRollout(g), "this replaces the beta release for "+cli.Sanitize(g.IPs))
+	}
+}
+
+func stopsRollout(g admin.GrayRelease) string {
+	if g.Rollout == "" {
+		return ""
+	}
+	return "this stops the rollout " + cli.Sanitize(g.Rollout)
 }
 
 func configGrayCommand() *cobra.Command {
@@ -124,6 +157,15 @@ Exits with 8 if the config was published after the release began, unless --cas h
 		if err := checkSyntax(k.DataID, typeOf(main, k.DataID), g.Content, force || ciphertext); err != nil {
 			return err
 		}
+		s.warnOfGrayReleases(cmd, k, func(other admin.GrayRelease) string {
+			switch {
+			case other.Tag != g.Tag:
+				return bypasses(other)
+			case other.Rollout != "":
+				return "this ends the rollout " + cli.Sanitize(other.Rollout) + " without its remaining steps"
+			}
+			return ""
+		})
 		result, err := s.Client().PromoteGrayRelease(cmd.Context(), k, g, cas)
 		if err != nil {
 			return explainConflict(err)
@@ -142,6 +184,9 @@ func grayStopCommand() *cobra.Command {
 		Short:   "Stop a gray release; its clients get the config again",
 		Example: `  nactor config gray stop orders.yaml -g SHOP`,
 	}, func(cmd *cobra.Command, k configs.Key, g admin.GrayRelease) error {
+		if g.Rollout != "" {
+			warn(cmd, stopsRollout(g))
+		}
 		if err := s.Client().StopGrayRelease(cmd.Context(), k, g); err != nil {
 			return explainStale(k, err)
 		}

@@ -35,11 +35,8 @@ A change to a gray release is undone only by its ID, and only for that release's
 			if err != nil {
 				return err
 			}
-			switch {
-			case undone.Kind == "created" && undone.Gray != "":
-				return fmt.Errorf("change %s started the gray release %s: to undo it, use nactor config gray stop", undone.ID, cli.Cell(undone.Gray))
-			case undone.Kind == "created":
-				return fmt.Errorf("change %s created config %s: to undo it, use nactor config delete", undone.ID, k)
+			if undone.Kind == "created" {
+				return errNothingBefore(k, undone, newer)
 			}
 			latest := append(newer, undone)[0]
 			if latest != undone && !force {
@@ -54,6 +51,24 @@ A change to a gray release is undone only by its ID, and only for that release's
 	return c
 }
 
+// errNothingBefore rejects the rollback of a creation. Most users want the first version back, which the
+// next change has replaced. newer is sorted newest first.
+func errNothingBefore(k configs.Key, creation *change, newer []*change) error {
+	what, undo := "created config "+k.String(), "to undo the creation, use nactor config delete"
+	if creation.Gray != "" {
+		what, undo = "started the gray release "+cli.Cell(creation.Gray), "to end the release, use nactor config gray stop"
+	}
+	if len(newer) == 0 {
+		return fmt.Errorf("change %s %s, which still has that version: %s", creation.ID, what, undo)
+	}
+	next := cli.Cell(newer[len(newer)-1].ID)
+	if len(newer) > 1 {
+		next += ", and add --force to undo the later changes too"
+	}
+	return fmt.Errorf("change %s %s, so there is no version before it: to restore its version, roll back change %s; %s",
+		creation.ID, what, next, undo)
+}
+
 // rollBack publishes the version from before undone, if latest is still the latest change.
 func (s *configScope) rollBack(cmd *cobra.Command, k configs.Key, undone, latest *change) error {
 	old := undone.entry
@@ -62,7 +77,7 @@ func (s *configScope) rollBack(cmd *cobra.Command, k configs.Key, undone, latest
 	result := admin.Config{DataID: k.DataID, Group: k.Group, MD5: configs.MD5(old.Content)}
 	target := k.String()
 	if undone.Gray == "" {
-		s.warnOfGrayReleases(cmd, k)
+		s.warnOfGrayReleases(cmd, k, bypasses)
 		result.Type = cmp.Or(info.Type, latest.after.Type, typeOf(nil, k.DataID))
 		p.Type = &result.Type
 		setAttributes(&p, info, old.ExtInfoComplete)
@@ -70,11 +85,12 @@ func (s *configScope) rollBack(cmd *cobra.Command, k configs.Key, undone, latest
 		if !setGrayTarget(&p, undone.Gray, info) {
 			return fmt.Errorf("change %s does not say which clients got the gray release, so nothing was published", undone.ID)
 		}
+		s.warnOfGrayReleases(cmd, k, replaces(p.Tag))
 		target = "the gray release " + cli.Cell(undone.Gray) + " of " + target
 	}
 	cas := configs.MD5(latest.after.Content)
 	if latest.Kind == "deleted" {
-		cas = absent
+		cas = configs.AbsentMD5
 	}
 	if err := s.Client().Publish(cmd.Context(), k, p, cas); err != nil {
 		return explainStale(k, err)

@@ -103,6 +103,9 @@ func (s *rolloutScope) launch(cmd *cobra.Command, request admin.RolloutRequest) 
 	if _, err := rollout.ParsePlan(func(name string) string { return strings.TrimSpace(request.Plan[name]) }); err != nil {
 		return exit.With(exit.Usage, err)
 	}
+	if atOnce := request.Proposal != "" && len(request.Plan) == 0; atOnce { // a rollout would refuse to start instead
+		s.warnOfGrayReleases(cmd, request.Key, bypasses)
+	}
 	if s.dryRun {
 		return s.preview(cmd, request)
 	}
