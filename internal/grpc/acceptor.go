@@ -12,6 +12,7 @@ import (
 
 	"nactor/internal/admission"
 	"nactor/internal/auth"
+	"nactor/internal/configs"
 	"nactor/internal/errdefs"
 	"nactor/internal/grpc/grpcpb"
 	"nactor/internal/mcp"
@@ -201,6 +202,9 @@ func (t *transport) awaitClient(ctx context.Context) *client {
 func codeOf(err error) int {
 	if rejected, ok := errors.AsType[*mcp.Error](err); ok {
 		return rejected.Status
+	}
+	if errors.Is(err, configs.ErrStale) { // as in Nacos
+		return codeServerError
 	}
 	switch errdefs.KindOf(err) {
 	case errdefs.KindInvalid, errdefs.KindRejected:

@@ -236,6 +236,7 @@ func (c *client) listen(caller configs.Caller, name configName, md5 string) (dif
 	l := c.listener
 	if sub := c.configs[key]; sub != nil {
 		sub.config = config
+		c.settle(sub)
 	} else if len(c.configs) >= maxSubscriptions {
 		err = errdefs.Rejected("this client has reached the limit of %d config listeners", maxSubscriptions)
 	} else if err = c.transport.holding.Subscribe(admission.SubscriptionCost); err == nil {
@@ -243,7 +244,7 @@ func (c *client) listen(caller configs.Caller, name configName, md5 string) (dif
 	}
 	c.mu.Unlock()
 	if err != nil { // the SDK retries every 5 s, and gets the changes that way
-		return c.server.cfg.Configs.Entry(key).Outdates(caller, md5), err
+		return c.server.cfg.Configs.Outdates(key, caller, md5), err
 	}
 	differs, err = l.AddTagged(key, md5, config.tag)
 	c.mu.Lock()
@@ -267,6 +268,7 @@ func (c *client) fetched(key configs.Key, tag string, found *configs.Config) {
 	if sub == nil || sub.config.tag != tag || c.closed.Load() {
 		return
 	}
+	c.settle(sub)
 	md5 := ""
 	if found != nil {
 		md5 = found.MD5
@@ -274,6 +276,17 @@ func (c *client) fetched(key configs.Key, tag string, found *configs.Config) {
 	differs, err := c.listener.AddTagged(key, md5, tag)
 	if err == nil && differs { // it has just changed again
 		sub.scheduleRenotify(time.Now())
+		c.schedule(sub)
+	}
+}
+
+// settle stops waiting for the ack of a config's notification, because the client has asked about the
+// config since. The Java client 2.3.1 sends no acks, and each next change would wait for the timeout.
+// c.mu must be held.
+func (c *client) settle(sub *subscription) {
+	if sub.pendingID != "" {
+		delete(c.acks, sub.pendingID)
+		sub.pendingID = ""
 		c.schedule(sub)
 	}
 }

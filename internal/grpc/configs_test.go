@@ -272,6 +272,47 @@ func TestConfigFetchEndsRenotify(t *testing.T) {
 	})
 }
 
+// The Java client 2.3.1 never acks a notification. Its next request about the config counts instead.
+func TestConfigPushWithoutAcks(t *testing.T) {
+	const name = `"dataId":"a","group":"G"`
+	for kind, request := range map[string]func(content string) string{
+		typeConfigQuery: func(string) string { return `{` + name + `}` },
+		typeConfigListen: func(content string) string {
+			return `{"configListenContexts":[{` + name + `,"md5":"` + configs.MD5(content) + `"}]}`
+		},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p := newMemRig(t, nil).dial()
+			p.setup()
+			p.call(typeConfigListen, `{"configListenContexts":[{`+name+`,"md5":""}]}`)
+			began := time.Now()
+			for _, content := range []string{"one", "two", "three"} {
+				p.call(typeConfigPublish, `{`+name+`,"content":"`+content+`"}`)
+				p.awaitPush()
+				p.call(kind, request(content))
+			}
+			if took := time.Since(began); took >= ackTimeout {
+				t.Errorf("%s: three changes took %s", kind, took)
+			}
+			time.Sleep(2 * ackTimeout)
+			if len(p.pushes) > 0 {
+				t.Errorf("%s: notified again", kind)
+			}
+		})
+	}
+}
+
+// SDKs recognize a lost race by Nacos's code and words.
+func TestStalePublication(t *testing.T) {
+	p := newRig(t, nil).dial()
+	p.setup()
+	p.call(typeConfigPublish, `{"dataId":"a","group":"G","content":"one"}`)
+	_, body := p.call(typeConfigPublish, `{"dataId":"a","group":"G","content":"two","casMd5":"other"}`)
+	if !strings.Contains(body, `"errorCode":500,"message":"Cas publish fail, server md5 may have changed."`) {
+		t.Error(body)
+	}
+}
+
 // A naming-only server has no config handlers, and vice versa.
 func TestFunctions(t *testing.T) {
 	for functions, unknown := range map[string]string{"naming": typeConfigQuery, "config": typeQuery} {
