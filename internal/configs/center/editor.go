@@ -1,6 +1,7 @@
 package center
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -17,7 +18,8 @@ type Editor struct {
 	author  configs.Author
 	note    func(audit.Action)
 
-	While Condition // for Publish, on the config and its beta release; may be nil
+	While       Condition       // for Publish, on the config and its beta release; may be nil
+	ImportWhile ImportCondition // for Import; may be nil
 }
 
 // Editor returns the editor for one request. note gets an action for each change.
@@ -27,7 +29,7 @@ func (s *Service) Editor(author configs.Author, note func(audit.Action)) Editor 
 
 // Publish is [Service.Publish].
 func (e Editor) Publish(ctx context.Context, p *configs.Publish) error {
-	p.By = e.author
+	p.By, p.Source = e.author, cmp.Or(p.Source, configs.Direct)
 	if p.ExceedsAPILimits() && e.service.repeatsEarlierVersion(p) {
 		p.FromClient = false
 	}
@@ -65,20 +67,25 @@ func (e Editor) RemoveAll(ctx context.Context, keys []configs.Key) error {
 func (e Editor) Import(ctx context.Context, list []*configs.Publish, policy configs.Policy) (configs.ImportResult, error) {
 	list = slices.Clone(list)
 	for i, p := range list {
-		p.By = e.author
+		p.By, p.Source = e.author, configs.Direct
 		encrypted, err := e.service.Encrypt(p)
 		if err != nil {
 			return configs.ImportResult{}, err
 		}
 		list[i] = encrypted
 	}
-	result, err := e.service.Import(ctx, list, policy)
+	result, err := e.service.importWhile(ctx, list, policy, e.ImportWhile)
 	if err != nil {
 		return result, err
 	}
 	unwritten := map[configs.Key]bool{}
 	for _, k := range slices.Concat(result.Failed, result.Skipped) {
 		unwritten[k] = true
+	}
+	if e.ImportWhile != nil { // its preview has promised to leave these alone
+		for _, k := range result.Unchanged {
+			unwritten[k] = true
+		}
 	}
 	for _, p := range list {
 		if !unwritten[p.Key] {
@@ -95,7 +102,7 @@ func (e Editor) Import(ctx context.Context, list []*configs.Publish, policy conf
 func (e Editor) Apply(ctx context.Context, list []*configs.Publish, md5 string) error {
 	names, actions := make([]configs.Name, len(list)), []audit.Action{}
 	for i, p := range list {
-		p.By, names[i] = e.author, p.Name
+		p.By, p.Source, names[i] = e.author, configs.Direct, p.Name
 	}
 	ctx = events.WithOrigin(ctx, withAuthor(events.OriginOf(ctx), e.author))
 	writes := slices.DeleteFunc(slices.Clone(list), func(p *configs.Publish) bool { return p.Content == "" })
