@@ -15,7 +15,7 @@ import (
 )
 
 // JavaNodes gives access to the listed members of this cluster that run Java Nacos; see package
-// internal/migrate/observer.
+// internal/migrate/rolling/observer.
 type JavaNodes interface {
 	// Lead reports whether the Java nodes are authoritative for naming data. It is called for every
 	// write.

@@ -1,6 +1,6 @@
 //go:build ci || full
 
-package replace
+package rolling
 
 import (
 	"context"

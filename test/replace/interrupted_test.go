@@ -1,6 +1,6 @@
 //go:build ci || full
 
-package replace
+package rolling
 
 import (
 	"context"
@@ -18,9 +18,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/migrate/machine/javahome"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"

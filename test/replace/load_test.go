@@ -1,6 +1,6 @@
 //go:build ci || full
 
-package replace
+package rolling
 
 import (
 	"context"
@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/rolling/javanodes"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/loadtest"
 	"nactor/test/harness/proctest"
@@ -60,12 +60,12 @@ func (l *load) repair() error {
 		return nil
 	}
 	ctx := l.t.Context()
-	java := handover.Cluster{Client: javatest.Client(), Nodes: addresses(l.nodes)}
+	java := javanodes.Cluster{Client: javatest.Client(), Nodes: addresses(l.nodes)}
 	_, err := java.RepairAll(ctx)
 	errs := []error{incomplete, err}
-	wait, cancel := context.WithTimeout(ctx, 2*handover.ReplicationLag)
+	wait, cancel := context.WithTimeout(ctx, 2*javanodes.ReplicationLag)
 	defer cancel()
-	_, err = handover.AwaitEqual(wait, java.Client, java.Nodes[0], java.Nodes, java.RepairServices)
+	_, err = javanodes.AwaitEqual(wait, java.Client, java.Nodes[0], java.Nodes, java.RepairServices)
 	errs = append(errs, err)
 	for i := range java.Nodes {
 		instances, err := l.Missing(l.endpoints[i])

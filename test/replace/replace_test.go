@@ -1,6 +1,6 @@
 //go:build ci || full
 
-package replace
+package rolling
 
 import (
 	"context"
@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/test/harness/clienttest"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/loadtest"

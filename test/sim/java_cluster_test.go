@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/sys/network"
 	"nactor/test/harness/distrotest"

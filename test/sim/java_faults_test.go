@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/handover"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine/javahome"
+	"nactor/internal/migrate/rolling/distro"
+	"nactor/internal/migrate/rolling/javanodes"
 	"nactor/internal/naming"
 	"nactor/internal/sys/network"
 	"nactor/test/harness/loadtest"
@@ -246,7 +246,7 @@ func TestReturnKeepsJavaForTheQuorum(t *testing.T) {
 		c.returnWithFault(m, 5, commandKilled, nil)
 		m.stop()
 		c.eventually("the peer has no leader", func() bool {
-			return handover.CheckLeader(network.With(c.t.Context(), c.network), peer.address) != nil
+			return javanodes.CheckLeader(network.With(c.t.Context(), c.network), peer.address) != nil
 		})
 		m.startJava()
 		booted, _ := m.running()

@@ -19,10 +19,10 @@ import (
 	"time"
 
 	"nactor/cmd/nactor/cli/migrate"
-	"nactor/internal/migrate/distro"
 	local "nactor/internal/migrate/machine"
 	"nactor/internal/migrate/machine/launcher"
-	"nactor/internal/migrate/replace"
+	"nactor/internal/migrate/rolling"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/settings"
@@ -177,7 +177,7 @@ func (m *machine) runServer(p *process) {
 	}
 	cfg := (&node{w: m.w, home: m.home, version: newVersion, host: m.host}).settings()
 	host := m.w.net.Boot(m.name)
-	err := replace.ArchiveStaleStore(network.With(p.ctx, host.Network()), cfg, migrate.ReplaceEnv, func(text string) { m.w.trace("%s: %s", m.name, text) })
+	err := rolling.ArchiveStaleStore(network.With(p.ctx, host.Network()), cfg, migrate.ReplaceEnv, func(text string) { m.w.trace("%s: %s", m.name, text) })
 	host.Kill()
 	if err != nil {
 		m.w.t.Errorf("%s: %v", m.name, err)
@@ -228,10 +228,10 @@ type command struct {
 
 // procedures are the commands of nactor upgrade.
 var procedures = map[string]func(context.Context, local.Options) error{
-	"replace":    func(ctx context.Context, o local.Options) error { return replace.Replace(ctx, o, false) },
-	"return":     replace.Rollback,
-	"stop":       replace.Stop,
-	"check-stop": replace.CheckStop,
+	"replace":    func(ctx context.Context, o local.Options) error { return rolling.Replace(ctx, o, false) },
+	"return":     rolling.Rollback,
+	"stop":       rolling.Stop,
+	"check-stop": rolling.CheckStop,
 }
 
 // launch starts a command, which may end in --force.

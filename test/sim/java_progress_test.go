@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/sys/network"
 	"nactor/test/harness/tier"

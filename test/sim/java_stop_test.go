@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/replace"
+	"nactor/internal/migrate/rolling"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/naming"
 	"nactor/test/harness/distrotest"
 	"nactor/test/harness/tier"
@@ -187,7 +187,7 @@ func TestKilledStopIsFinished(t *testing.T) {
 		if _, err := c.send(c.machines[1], register); err == nil {
 			c.t.Fatal("the command was killed outside its pause")
 		}
-		if err := m.launch("stop").wait(); !errors.Is(err, replace.ErrNotRunning) {
+		if err := m.launch("stop").wait(); !errors.Is(err, rolling.ErrNotRunning) {
 			c.t.Fatalf("the second run: %v", err)
 		}
 		for _, other := range c.machines[1:] {

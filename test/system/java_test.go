@@ -21,8 +21,8 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
-	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/handover"
+	"nactor/internal/migrate/rolling/distro"
+	"nactor/internal/migrate/rolling/javanodes"
 	"nactor/internal/nodestate"
 	"nactor/test/harness/distrotest"
 	"nactor/test/harness/proctest"
@@ -309,7 +309,7 @@ func TestTakesOverWithoutTheLeader(t *testing.T) {
 	t.Parallel()
 	const services, instances = 5, 3
 	a := startJavaCluster(t, 4)
-	java := handover.Cluster{Client: &distro.Client{}, Nodes: a.members[:1]}
+	java := javanodes.Cluster{Client: &distro.Client{}, Nodes: a.members[:1]}
 	proctest.Eventually(t, proctest.Timeout, "a Java node has seen its raft leader", func() bool {
 		return a.java[0].PersistentReady() && java.Client.Node(a.members[0]).CheckServing(t.Context()) == nil
 	})

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"nactor/internal/migrate/javahome"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/migrate/machine/javahome"
 	"nactor/internal/settings"
 	"nactor/internal/sys/firewall"
 	"nactor/internal/sys/network"

@@ -30,7 +30,7 @@ import (
 	"nactor/internal/healthcheck"
 	"nactor/internal/migrate/bridge"
 	"nactor/internal/migrate/copies"
-	"nactor/internal/migrate/observer"
+	"nactor/internal/migrate/rolling/observer"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"

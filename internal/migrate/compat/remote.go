@@ -8,7 +8,7 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/configs"
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )

@@ -1,5 +1,5 @@
 // Package machine knows the machine on which a Nacos home changes between Java and Nactor. Both
-// replacements use it: package replace for Nacos 1.4, and the cutover for later versions. They decide
+// replacements use it: package rolling for Nacos 1.4, and the cutover for later versions. They decide
 // when to do what; it does not depend on the version, and knows no other member.
 //
 //   - Which server runs in the home, and with which command: process.go, command.go, startable.go.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"nactor/internal/finding"
-	"nactor/internal/migrate/javahome"
+	"nactor/internal/migrate/machine/javahome"
 	"nactor/internal/settings"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/finding"
-	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/machine/launcher"
+	"nactor/internal/migrate/rolling/distro"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/settings"
 )

@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/sys/network"
 	"nactor/test/harness/distrotest"
 	"nactor/test/harness/proctest"

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/naming"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"syscall"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/nacosclient"
 	"nactor/internal/nodestate"
 	"nactor/internal/sys/errno"

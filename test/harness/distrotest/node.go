@@ -17,7 +17,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
 	"nactor/internal/sys/network"

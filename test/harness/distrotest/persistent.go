@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/naming"
 )
 

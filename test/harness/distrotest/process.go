@@ -14,7 +14,7 @@ import (
 
 	"github.com/magiconair/properties"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/naming"
 	"nactor/internal/sys/network"
 )

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/sys/wake"
 )
 

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/types/known/emptypb"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/naming"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/naming"
 )
 

@@ -25,8 +25,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/test/harness/proctest"
 )
 

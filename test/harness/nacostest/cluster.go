@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"nactor/internal/auth"
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/naming"
 	"nactor/internal/nodestate"
 )

@@ -20,9 +20,9 @@ import (
 	"nactor/cmd/nactor/node"
 	"nactor/internal/finding"
 	"nactor/internal/migrate/compat"
-	"nactor/internal/migrate/distro"
-	"nactor/internal/migrate/handover"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/migrate/rolling/distro"
+	"nactor/internal/migrate/rolling/javanodes"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/progress"
@@ -72,7 +72,7 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 				client.IdentityKey, client.IdentityValue = id.Header, id.Value
 			}
 			client.Token = local.token(server, client.ContextPath)
-			members, err := handover.Survey(cmd.Context(), client, server)
+			members, err := javanodes.Survey(cmd.Context(), client, server)
 			if err != nil {
 				_ = cli.PrintFindings(cmd.ErrOrStderr(), local.findings) // they may explain it
 				if api.NoSuchAPI(err) {
@@ -84,7 +84,7 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 				return fmt.Errorf("cannot get the member list from a Java node: %w", err)
 			}
 			ctx := progress.Sample(cmd.Context(), 3*time.Second, func(s progress.Status) { fmt.Fprintln(cmd.ErrOrStderr(), s) })
-			findings := slices.Concat(handover.Preflight(ctx, client, members), handover.CheckSource(ctx, client, members, local.cfg != nil),
+			findings := slices.Concat(javanodes.Preflight(ctx, client, members), javanodes.CheckSource(ctx, client, members, local.cfg != nil),
 				local.findings, checkMachine(ctx, client, local), checkUnsupported(ctx, client.Catalog(server), local.properties))
 			findings = cli.NameServer(findings, api.ServerName(server+client.ContextPath))
 			if asJSON {

@@ -26,10 +26,10 @@ import (
 	"nactor/cmd/nactor/server"
 	"nactor/internal/auth"
 	"nactor/internal/finding"
-	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/migrate/machine/launcher"
-	"nactor/internal/migrate/replace"
+	"nactor/internal/migrate/rolling"
+	"nactor/internal/migrate/rolling/distro"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/settings"
@@ -62,7 +62,7 @@ roll back.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return runProcedure(cmd, &identity, o, func(ctx context.Context, o machine.Options) error {
-				return byVersion(ctx, cmd, o, together, cutover.Replace, func() error { return replace.Replace(ctx, o, skipCopy) })
+				return byVersion(ctx, cmd, o, together, cutover.Replace, func() error { return rolling.Replace(ctx, o, skipCopy) })
 			})
 		},
 	}
@@ -95,8 +95,8 @@ Exits with 255 if no Java node is running there.`,
 		Example: `  nactor upgrade stop --home /opt/nacos`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			err := runProcedure(cmd, &identity, o, replace.Stop)
-			if errors.Is(err, replace.ErrNotRunning) {
+			err := runProcedure(cmd, &identity, o, rolling.Stop)
+			if errors.Is(err, rolling.ErrNotRunning) {
 				fmt.Fprintln(cmd.OutOrStdout(), "No nacosServer running.")
 				return exit.With(exitNotRunning, exit.ErrSilent)
 			}
@@ -117,7 +117,7 @@ func upgradeCheckStopCommand() *cobra.Command {
 		Use:    "check-stop",
 		Short:  "Check that the Java nodes do not need this Nactor node",
 		Hidden: true,
-		RunE:   func(cmd *cobra.Command, _ []string) error { return runProcedure(cmd, &identity, o, replace.CheckStop) },
+		RunE:   func(cmd *cobra.Command, _ []string) error { return runProcedure(cmd, &identity, o, rolling.CheckStop) },
 	}
 	c.Flags().StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
 	addForceFlag(c, &o)
@@ -152,7 +152,7 @@ It is safe to interrupt; run it again to resume.`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return runProcedure(cmd, &identity, o, func(ctx context.Context, o machine.Options) error {
-				return byVersion(ctx, cmd, o, together, cutover.Return, func() error { return replace.Rollback(ctx, o) })
+				return byVersion(ctx, cmd, o, together, cutover.Return, func() error { return rolling.Rollback(ctx, o) })
 			})
 		},
 	}
@@ -185,7 +185,7 @@ func byVersion(
 	if o.Machine, err = machine.Open(common); err != nil {
 		return err
 	}
-	if !cutover.Begun(o.Home) && !replace.RunsLaterNacos(ctx, o.Machine) {
+	if !cutover.Begun(o.Home) && !rolling.RunsLaterNacos(ctx, o.Machine) {
 		return nodeByNode()
 	}
 	o.In = cmd.InOrStdin()
@@ -209,10 +209,10 @@ func checkMachine(ctx context.Context, client *distro.Client, h inspectedHome) [
 		return []finding.Finding{{Check: "boot", Level: finding.Warning, Found: "no Java node runs in " + h.dir + ", so its start was not checked"}}
 	}
 	m := machine.OpenToInspect(machine.Options{Home: h.dir, Client: client, Out: io.Discard, Env: ReplaceEnv}, h.java)
-	if replace.RunsLaterNacos(ctx, m) {
+	if rolling.RunsLaterNacos(ctx, m) {
 		return cutover.Preflight(ctx, m)
 	}
-	return replace.Preflight(ctx, m)
+	return rolling.Preflight(ctx, m)
 }
 
 // runProcedure fills in the remaining options and runs a replacement or rollback.
@@ -303,5 +303,5 @@ func SucceedJava(ctx context.Context, cfg *settings.Config, log func(text string
 	if err := cutover.Install(ctx, cfg); err != nil || cfg.Mode != settings.Cluster {
 		return err
 	}
-	return replace.ArchiveStaleStore(ctx, cfg, ReplaceEnv, log)
+	return rolling.ArchiveStaleStore(ctx, cfg, ReplaceEnv, log)
 }

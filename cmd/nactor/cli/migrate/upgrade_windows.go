@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"nactor/internal/finding"
-	"nactor/internal/migrate/distro"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/settings"
 )
 
