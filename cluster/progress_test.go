@@ -37,7 +37,7 @@ func membersWith(words string) (ms *Members, voters []string) {
 }
 
 func TestCompare(t *testing.T) {
-	for _, tt := range []struct{ members, yield, isolated, handOver string }{
+	for _, tt := range []struct{ members, yield, isolated, nameSuccessor string }{
 		{"ok ok ok", "", "", ""},
 		{"ok slow ok", "b", "b", "b"},
 		{"ok full ok", "b", "", "b"},
@@ -66,7 +66,7 @@ func TestCompare(t *testing.T) {
 		{"noleader dead dead", "", "", ""},
 	} {
 		ms, voters := membersWith(tt.members)
-		var yield, isolated, handOver string
+		var yield, isolated, nameSuccessor string
 		for _, m := range ms.All() {
 			v := ms.Compare(m, voters)
 			if v.Yield {
@@ -76,12 +76,12 @@ func TestCompare(t *testing.T) {
 				isolated += m.ID
 			}
 			if v.Successors != nil {
-				handOver += m.ID
+				nameSuccessor += m.ID
 			}
 		}
-		if yield != tt.yield || isolated != tt.isolated || handOver != tt.handOver {
+		if yield != tt.yield || isolated != tt.isolated || nameSuccessor != tt.nameSuccessor {
 			t.Errorf("%s: %q yield, %q are isolated, %q would hand over; want %q, %q, %q",
-				tt.members, yield, isolated, handOver, tt.yield, tt.isolated, tt.handOver)
+				tt.members, yield, isolated, nameSuccessor, tt.yield, tt.isolated, tt.nameSuccessor)
 		}
 	}
 }

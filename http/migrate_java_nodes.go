@@ -90,9 +90,9 @@ func (r *request) forwardWrite() bool {
 		// it back.
 		r.registry = java
 		return false
-	case java.Frozen() && !r.op.is(heartbeat) && !r.awaitHandover():
+	case java.Frozen() && !r.op.is(heartbeat) && !r.awaitFailback():
 		r.noteForwarded()
-		r.fail(errHandover)
+		r.fail(errFailback)
 		return true
 	case !java.Lead():
 		return false
@@ -148,16 +148,16 @@ func (r *request) writesEmbedded() bool {
 	return !r.IsGet() && r.op.access != clientRead && (a == configArea || a == namespaceArea || a == accountArea)
 }
 
-var errHandover = errdefs.Unavailable("the Java nodes are about to take the lead and would miss this change; try again in a second")
+var errFailback = errdefs.Unavailable("the Java nodes are about to take the lead and would miss this change; try again in a second")
 
-// handoverWait is how long a write waits for a handover. The rest of its deadline is for forwarding.
-const handoverWait = 3 * time.Second
+// failbackWait is how long a write waits for a failback. The rest of its deadline is for forwarding.
+const failbackWait = 3 * time.Second
 
-// awaitHandover waits until the freeze ends, and reports whether it has.
-func (r *request) awaitHandover() bool {
+// awaitFailback waits until the freeze ends, and reports whether it has.
+func (r *request) awaitFailback() bool {
 	t := time.NewTicker(forwardRetryDelay / 5)
 	defer t.Stop()
-	for end := r.Time().Add(handoverWait); time.Now().Before(end); <-t.C {
+	for end := r.Time().Add(failbackWait); time.Now().Before(end); <-t.C {
 		if !r.s.cfg.JavaNodes.Frozen() {
 			return true
 		}
@@ -174,8 +174,8 @@ func storedByJava(java JavaNodes, a area) bool {
 // returns false if the request is to be handled locally.
 func (r *request) forwardIfStoredByJava() bool {
 	java := r.s.cfg.JavaNodes
-	if java != nil && java.Frozen() && r.writesEmbedded() && !r.awaitHandover() {
-		r.fail(errHandover)
+	if java != nil && java.Frozen() && r.writesEmbedded() && !r.awaitFailback() {
+		r.fail(errFailback)
 		return true
 	}
 	if java == nil || !storedByJava(java, r.op.area) || r.forwardedByJava() {
@@ -253,7 +253,7 @@ func (r *request) proxyToJava(key naming.Key, timeout time.Duration) bool {
 		}) {
 			return true
 		}
-		if !java.Lead() && !java.CanServe() || r.op.is(heartbeat) && java.Gone() { // a heartbeat need not wait for the takeover
+		if !java.Lead() && !java.CanServe() || r.op.is(heartbeat) && java.Gone() { // a heartbeat need not wait for the change of lead
 			return false
 		}
 	}

@@ -124,8 +124,8 @@ func TestWritesAreForwardedToJava(t *testing.T) {
 	}
 }
 
-// During a handover, writes other than heartbeats wait for its end, and then go to the side that leads.
-func TestWritesDuringHandover(t *testing.T) {
+// During a failback, writes other than heartbeats wait for its end, and then go to the side that leads.
+func TestWritesDuringFailback(t *testing.T) {
 	good, seen := javaNode(t, 200, "ok")
 	j := &fakeJavaNodes{nodes: []string{good}}
 	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
@@ -192,7 +192,7 @@ func TestJavaRejectionIsFinal(t *testing.T) {
 }
 
 // The last Java node leaves while a client's write is waiting to be forwarded.
-func TestTakeOverWhileAClientWaits(t *testing.T) {
+func TestLeadChangesWhileAClientWaits(t *testing.T) {
 	j := &fakeJavaNodes{}
 	r := handlerRig(t, func(c *Config) { c.JavaNodes = j })
 	j.nodes = nil
@@ -206,7 +206,7 @@ func TestTakeOverWhileAClientWaits(t *testing.T) {
 	}
 }
 
-func TestHeartbeatsDoNotWaitForTheTakeOver(t *testing.T) {
+func TestHeartbeatsDoNotWaitForTheLead(t *testing.T) {
 	r := handlerRig(t, func(c *Config) { c.JavaNodes = &fakeJavaNodes{gone: true} })
 	if a := r.send("PUT", inst+"/beat?serviceName=DEFAULT_GROUP@@s&ip=127.0.0.1&port=80", ""); a.code != 200 {
 		t.Errorf("%v", a)

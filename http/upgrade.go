@@ -110,11 +110,11 @@ func (r *request) explainUpgrade() error {
 	if err != nil {
 		return err
 	}
-	if e.Lead != nil && e.Lead.Handover != nil && len(e.Lead.Handover.Discarded) > 0 { // it names configs and users
+	if e.Lead != nil && e.Lead.Failback != nil && len(e.Lead.Failback.Discarded) > 0 { // it names configs and users
 		r.authenticateOptionally()
 		if !r.caller.Admin() {
-			e.Lead.Handover = new(*e.Lead.Handover)
-			e.Lead.Handover.Discarded = nil
+			e.Lead.Failback = new(*e.Lead.Failback)
+			e.Lead.Failback.Discarded = nil
 		}
 	}
 	if len(e.Loss.Twins) > 0 {

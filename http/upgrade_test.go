@@ -86,18 +86,18 @@ func TestLossIsFiltered(t *testing.T) {
 // returningUpgrade has discarded a write. Like the real one, it shares that state between its responses.
 type returningUpgrade struct {
 	fakeUpgrade
-	handover *switchover.Handover
+	failback *switchover.Failback
 }
 
 func (u returningUpgrade) Explain(context.Context) (switchover.Explanation, error) {
-	return switchover.Explanation{State: switchover.Initial(), Lead: &switchover.Lead{Handover: u.handover}}, nil
+	return switchover.Explanation{State: switchover.Initial(), Lead: &switchover.Lead{Failback: u.failback}}, nil
 }
 
 func TestOnlyAdministratorsSeeDiscardedWrites(t *testing.T) {
 	control, token := accesstest.Control(t, nil)
 	r := handlerRig(t, func(c *Config) {
 		c.Access = control
-		c.Upgrade = returningUpgrade{handover: &switchover.Handover{Task: "copying", Discarded: []string{"config payroll"}}}
+		c.Upgrade = returningUpgrade{failback: &switchover.Failback{Task: "copying", Discarded: []string{"config payroll"}}}
 	})
 	admin := "Authorization: Bearer " + token(accesstest.Admin)
 	if a := r.send("POST", "/v1/auth/users?username=dev&password=secret", "", admin); a.code != 200 {

@@ -69,10 +69,10 @@ type connection struct {
 	meter    query.Meter
 	slot     int // time slot for verification, in [0, verifySlots)
 
-	mu       sync.Mutex
-	subs     map[naming.Key]bool
-	takeover takeover // the latest
-	closed   bool
+	mu           sync.Mutex
+	subs         map[naming.Key]bool
+	displacement displacement // the latest
+	closed       bool
 }
 
 const (
@@ -199,7 +199,7 @@ func (c *Clients) toVerify(slot int, all bool) []*connection {
 
 // Publish implements [naming.Connection].
 func (c *connection) Publish(ctx context.Context, key naming.Key, instances []*naming.Instance) error {
-	c.noteTakeover(key, instances)
+	c.noteDisplacement(key, instances)
 	return c.request(ctx, key, instances, nil)
 }
 
@@ -275,7 +275,7 @@ func (c *connection) Detach() { c.close(disconnect{detach: true}) }
 
 func (c *connection) close(m disconnect) {
 	c.mu.Lock()
-	wasClosed, takeover := c.closed, c.takeover
+	wasClosed, displacement := c.closed, c.displacement
 	c.closed = true
 	for key := range c.subs {
 		c.clients.cfg.Views.UnsubscribeConn(key, c.info.ID)
@@ -285,7 +285,7 @@ func (c *connection) close(m disconnect) {
 	if wasClosed {
 		return
 	}
-	reconnecting := c.clients.reconnecting(takeover)
+	reconnecting := c.clients.reconnecting(displacement)
 	c.clients.mu.Lock()
 	delete(c.clients.open, c.info.ID)
 	delete(c.clients.bySlot[c.slot], c)

@@ -15,16 +15,16 @@ import (
 // its instances for as long again, or longer with [naming.ConnectionInfo.SlowRedo].
 const reconnectWindow = 10 * time.Second
 
-// takeover records that a connection has published an address of another connection, which is how a
+// displacement records that a connection has published an address of another connection, which is how a
 // reconnect shows.
-type takeover struct {
+type displacement struct {
 	at   naming.Instant // 0 if there was none
 	key  naming.Key
 	from *naming.Client // the other connection
 }
 
-// noteTakeover is called before the connection publishes instances.
-func (c *connection) noteTakeover(key naming.Key, instances []*naming.Instance) {
+// noteDisplacement is called before the connection publishes instances.
+func (c *connection) noteDisplacement(key naming.Key, instances []*naming.Instance) {
 	v := c.clients.cfg.Views.View(key)
 	if v == nil || v.Publications.Find(c.identity) != nil {
 		return
@@ -33,7 +33,7 @@ func (c *connection) noteTakeover(key naming.Key, instances []*naming.Instance) 
 		for _, other := range naming.AtHost(v.Instances, in.IP, in.Port) {
 			if other.Published() {
 				c.mu.Lock()
-				c.takeover = takeover{c.clients.cfg.Clock.Now(), key, other.Client}
+				c.displacement = displacement{c.clients.cfg.Clock.Now(), key, other.Client}
 				c.mu.Unlock()
 				return
 			}
@@ -42,7 +42,7 @@ func (c *connection) noteTakeover(key naming.Key, instances []*naming.Instance) 
 }
 
 // reconnecting reports whether a connection that closes now is probably being replaced.
-func (c *Clients) reconnecting(t takeover) bool {
+func (c *Clients) reconnecting(t displacement) bool {
 	return c.justResumed() || t.at != 0 && c.cfg.Clock.Now().Since(t.at) < reconnectWindow && !c.connected(t.key, t.from)
 }
 

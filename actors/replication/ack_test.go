@@ -19,7 +19,7 @@ func TestDelayedAcks(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := connect(t, 0, "a", "b")
 			a := n.nodes["a"]
-			time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second)
+			time.Sleep(compareEvery + timeouts.NewOwnerGrace + time.Second)
 			sent, acks, started := 0, 0, time.Now()
 			n.mu.Lock()
 			n.onSend = func(from, _ string, m proto.Message) {
@@ -61,7 +61,7 @@ func TestOneNodeGetsAChangeFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b", "c")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second)
+		time.Sleep(compareEvery + timeouts.NewOwnerGrace + time.Second)
 		for i, unreachable := range []string{"", "b"} {
 			n.dropTo(unreachable)
 			started := time.Now()

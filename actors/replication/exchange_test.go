@@ -68,7 +68,7 @@ func TestExchangeWithASlowPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(2 * timeouts.HandoverGrace)
+		time.Sleep(2 * timeouts.NewOwnerGrace)
 		n.mu.Lock()
 		n.lag = 600 * time.Millisecond
 		n.mu.Unlock()
@@ -95,7 +95,7 @@ func TestRoundsDuringChurn(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := connect(t, 0, "a", "b")
 			a := n.nodes["a"]
-			time.Sleep(2 * timeouts.HandoverGrace)
+			time.Sleep(2 * timeouts.NewOwnerGrace)
 			rounds, key := 0, a.owned()
 			n.mu.Lock()
 			n.onSend = func(from, _ string, m proto.Message) {
@@ -123,7 +123,7 @@ func TestDuplicateResponses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		b := n.nodes["b"]
-		time.Sleep(2 * timeouts.HandoverGrace)
+		time.Sleep(2 * timeouts.NewOwnerGrace)
 		var response *actorpb.Known
 		n.onResponse(func(k *actorpb.Known) { response = k })
 		b.Exchange()

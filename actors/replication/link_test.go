@@ -19,7 +19,7 @@ func TestAckDuringAResend(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
-		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second) // past the first anti-entropy round; the next is after the test
+		time.Sleep(compareEvery + timeouts.NewOwnerGrace + time.Second) // past the first anti-entropy round; the next is after the test
 		key := a.owned()
 		n.dropTo("b")
 		for i := range 3 {
@@ -45,7 +45,7 @@ func TestOneResendForALoss(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(2 * timeouts.HandoverGrace)
+		time.Sleep(2 * timeouts.NewOwnerGrace)
 		synctest.Wait() // for the ticks of this instant
 		const changes = 20
 		var sent atomic.Int64
@@ -76,7 +76,7 @@ func TestSkipsShareAnExchange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(2 * timeouts.HandoverGrace)
+		time.Sleep(2 * timeouts.NewOwnerGrace)
 		synctest.Wait() // for the ticks of this instant
 		var digests atomic.Int64
 		n.mu.Lock()
@@ -101,7 +101,7 @@ func TestUnresponsiveNodeIsNotFlooded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second)
+		time.Sleep(compareEvery + timeouts.NewOwnerGrace + time.Second)
 		n.dropTo("b")
 		key := a.owned()
 		var sent atomic.Int64
@@ -133,7 +133,7 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second)
+		time.Sleep(compareEvery + timeouts.NewOwnerGrace + time.Second)
 		n.mu.Lock()
 		n.onSend = func(_, _ string, m proto.Message) {
 			if size := proto.Size(m); size > 3*messageSize {
@@ -159,7 +159,7 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 		c := n.start("c", 0, []string{"a", "b"})
 		a.setPeers("b", "c")
 		c.setPeers("a", "b")
-		time.Sleep(timeouts.HandoverGrace)
+		time.Sleep(timeouts.NewOwnerGrace)
 		if err := n.converged(); err != nil {
 			t.Error("c did not converge")
 		}
@@ -174,7 +174,7 @@ func TestDeregisteredWhileAway(t *testing.T) {
 		a, b := n.nodes["a"], n.nodes["b"]
 		key := a.owned()
 		a.publish(key, 1, naming.Healthy, nil)
-		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second)
+		time.Sleep(compareEvery + timeouts.NewOwnerGrace + time.Second)
 		a.setPeers()
 		a.publish(key, 1, naming.Expired, nil)
 		a.setPeers("b")

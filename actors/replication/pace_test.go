@@ -85,7 +85,7 @@ func TestLongTransferHoldsTombstonesEverywhere(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := connect(t, 0, "a", "b", "c")
 			a := n.nodes["a"]
-			time.Sleep(2 * timeouts.HandoverGrace)
+			time.Sleep(2 * timeouts.NewOwnerGrace)
 			key, end := a.owned(), time.Now().Add(3*naming.DefaultDeleteTimeout)
 			tombstone := a.publish(key, 1, naming.Expired, nil)
 			transferFor(a.link("b"), transfer)
@@ -128,7 +128,7 @@ func TestResponseLostDuringATransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(2 * timeouts.HandoverGrace)
+		time.Sleep(2 * timeouts.NewOwnerGrace)
 		n.dropTo("a")
 		a.Exchange()
 		transferFor(a.link("b"), timeouts.RetryInterval/2)
@@ -163,7 +163,7 @@ func TestDigestDuringATransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(2 * timeouts.HandoverGrace)
+		time.Sleep(2 * timeouts.NewOwnerGrace)
 		var ids []uint64
 		n.mu.Lock()
 		n.onSend = func(from, _ string, m proto.Message) {

@@ -143,7 +143,7 @@ func (r *Replicator) UnderReplicated() uint64 {
 func (r *Replicator) SetPeers(peers []Peer, gained bool) {
 	present := map[string]Peer{}
 	var ended, toSync []*link
-	until := r.cfg.Clock.Now().Add(timeouts.MaxPause + timeouts.HandoverGrace)
+	until := r.cfg.Clock.Now().Add(timeouts.MaxPause + timeouts.NewOwnerGrace)
 	r.mu.Lock()
 	if !r.stopped {
 		for _, p := range peers {
@@ -182,10 +182,10 @@ func (r *Replicator) SetPeers(peers []Peer, gained bool) {
 		r.feed.setSuspect(r.link(p.ID), p.Suspect)
 	}
 	if len(toSync) > 0 || gained {
-		r.SuspendHealthChecks(timeouts.HandoverGrace)
+		r.SuspendHealthChecks(timeouts.NewOwnerGrace)
 		// Nodes may briefly disagree about ownership and ignore each other's health states, so
 		// compare again afterwards.
-		r.recompareAt.Store(int64(r.cfg.Clock.Now().Add(timeouts.HandoverGrace)))
+		r.recompareAt.Store(int64(r.cfg.Clock.Now().Add(timeouts.NewOwnerGrace)))
 	}
 	for _, l := range toSync {
 		l.exchange(until, false)
@@ -214,7 +214,7 @@ func (r *Replicator) Exchange() {
 	r.mu.Lock()
 	all := slices.Collect(maps.Values(r.links))
 	r.mu.Unlock()
-	until := r.cfg.Clock.Now().Add(timeouts.MaxPause + timeouts.HandoverGrace)
+	until := r.cfg.Clock.Now().Add(timeouts.MaxPause + timeouts.NewOwnerGrace)
 	for _, l := range all {
 		l.exchange(until, false)
 	}
@@ -235,7 +235,7 @@ func (r *Replicator) SuspendHealthChecks(d time.Duration) {
 // for it.
 func (r *Replicator) exchanged(awaited bool) {
 	if awaited {
-		r.SuspendHealthChecks(timeouts.HandoverGrace) // heartbeats that were handed over may still be in flight
+		r.SuspendHealthChecks(timeouts.NewOwnerGrace) // heartbeats that were handed over may still be in flight
 	}
 	r.onExchanged()
 }
@@ -423,7 +423,7 @@ func (r *Replicator) merge(from string, services [][]byte, senderSynced, isRespo
 			r.cfg.Changed(key)
 		}
 		if merged.Unresolved && owner == from {
-			r.recompareAt.CompareAndSwap(0, int64(now.Add(timeouts.HandoverGrace)))
+			r.recompareAt.CompareAndSwap(0, int64(now.Add(timeouts.NewOwnerGrace)))
 		}
 		if len(merged.Newer) > 0 && !r.stale() {
 			newer = append(newer, actorpb.EncodeService(key, merged.Newer, now))

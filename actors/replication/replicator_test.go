@@ -112,7 +112,7 @@ func TestDigestsInParts(t *testing.T) {
 				if parts.Load() < 4 {
 					t.Errorf("%d messages", parts.Load())
 				}
-				time.Sleep(timeouts.HandoverGrace)
+				time.Sleep(timeouts.NewOwnerGrace)
 				if !b.Synced() {
 					t.Error("b is not synced after the grace period")
 				}
@@ -126,7 +126,7 @@ func TestNodeThatIsTooFarBehind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a := n.nodes["a"]
-		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second) // past the first anti-entropy round; the next is after the test
+		time.Sleep(compareEvery + timeouts.NewOwnerGrace + time.Second) // past the first anti-entropy round; the next is after the test
 		n.dropTo("b")
 		key := a.owned()
 		for i := range maxLag + maxUnacked + 10 {
@@ -156,7 +156,7 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 			peers = append(peers, fmt.Sprint("silent", i))
 		}
 		b.setPeers(peers...)
-		time.Sleep(compareEvery + timeouts.HandoverGrace + time.Second)
+		time.Sleep(compareEvery + timeouts.NewOwnerGrace + time.Second)
 		key, in := a.owned(), instance(0)
 		in.Ephemeral = false
 		for _, d := range n.nodes {
@@ -171,7 +171,7 @@ func TestHealthStateOfANewOwner(t *testing.T) {
 		if healthy(a) || !healthy(b) {
 			t.Fatalf("healthy at a: %v, at b: %v", healthy(a), healthy(b))
 		}
-		time.Sleep(timeouts.MaxPause + 3*timeouts.HandoverGrace)
+		time.Sleep(timeouts.MaxPause + 3*timeouts.NewOwnerGrace)
 		if healthy(b) {
 			t.Error("b lacks the owner's health check result")
 		}
@@ -217,7 +217,7 @@ func TestUnresponsiveNode(t *testing.T) {
 		if a.unresponsive["b"] || a.Synced() {
 			t.Error("reported unresponsive or synced before the timeout")
 		}
-		time.Sleep(timeouts.HandoverGrace + timeouts.RetryInterval)
+		time.Sleep(timeouts.NewOwnerGrace + timeouts.RetryInterval)
 		synctest.Wait()
 		if !a.unresponsive["b"] || !a.Synced() || a.SyncedWith("b") {
 			t.Errorf("unresponsive: %v, synced: %v", a.unresponsive["b"], a.Synced())

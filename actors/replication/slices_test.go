@@ -44,7 +44,7 @@ func withLargeService(t *testing.T, test func(t *testing.T, n *network, a, b *no
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
-		time.Sleep(2 * timeouts.HandoverGrace)
+		time.Sleep(2 * timeouts.NewOwnerGrace)
 		put(a.owned(), 0, largeService, false, a, b)
 		test(t, n, a, b, a.owned())
 		if err := n.converged(); err != nil {

@@ -16,7 +16,7 @@ func TestWithdrawalsPassATransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := connect(t, 0, "a", "b")
 		a, b := n.nodes["a"], n.nodes["b"]
-		time.Sleep(2 * timeouts.HandoverGrace)
+		time.Sleep(2 * timeouts.NewOwnerGrace)
 		key := a.owned()
 		merge := func(p *naming.Publication, nodes ...*node) *naming.Publication {
 			for _, d := range nodes {

@@ -317,7 +317,7 @@ func (g *ServiceGrain) committed(m *committed) {
 	}
 	g.updateHealthChecks(g.host.cfg.Views.View(g.entry.key))
 	if g.leaving != nil {
-		g.handOver()
+		g.relinquish()
 	}
 	if !m.savesHealth { // take turns with the queue, which a busy service never empties
 		g.saveHealth()

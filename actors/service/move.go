@@ -111,7 +111,7 @@ func (g *ServiceGrain) leave(m *leave) {
 		return
 	}
 	if g.leaving = m; g.commit == nil {
-		g.handOver()
+		g.relinquish()
 	}
 }
 
@@ -120,9 +120,9 @@ func (m *leave) fail(g *ServiceGrain, _ error) {
 	m.done()
 }
 
-// handOver publishes the executed changes, and rejects the uncommitted calls with [ErrMoved] so
+// relinquish publishes the executed changes, and rejects the uncommitted calls with [ErrMoved] so
 // that they are retried at the next owner.
-func (g *ServiceGrain) handOver() {
+func (g *ServiceGrain) relinquish() {
 	if len(g.changes) > 0 {
 		g.publish()
 	}

@@ -419,7 +419,7 @@ func TestRelease(t *testing.T) {
 	})
 }
 
-// Instances still expire in a service that moves back to this node before its handover has
+// Instances still expire in a service that moves back to this node before its change of owner has
 // finished.
 func TestAdoptDuringRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

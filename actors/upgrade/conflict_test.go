@@ -16,7 +16,7 @@ func (r *rig) outrun(name string, value []byte) {
 	r.rivals[name] = value
 }
 
-// Two coordinators decide from the same state, as during a handover. The one that commits second must
+// Two coordinators decide from the same state, as during a failover. The one that commits second must
 // not overwrite the other's decision, which nodes may have applied.
 func TestCompetingCoordinators(t *testing.T) {
 	expectKept := func(r *rig, rival switchover.State) {

@@ -133,7 +133,7 @@ const commitTimeout = 5 * time.Second
 
 // broadcast publishes a decision to all nodes by committing it to the raft store. Each node gets it
 // from its replica, in [Upgrade.decided], so one that is down now cannot miss it. The write is a
-// compare-and-swap: of two coordinators, during a handover or a partition, only one succeeds.
+// compare-and-swap: of two coordinators, during a failover or a partition, only one succeeds.
 func (c *UpgradeCoordinator) broadcast(ctx actor.Context, s switchover.State) {
 	node := c.node
 	node.Logger.Info("decided", "mode", s.Mode, "epoch", s.Epoch, "doubleWrite", s.DoubleWrite, "cause", s.Cause)

@@ -149,7 +149,7 @@ func (rp *Manager) StopVoting(ctx context.Context) {
 	if len(rp.raft.Peers()) < 2 || rp.dir.Removals.Has(rp.dir.ID) {
 		return
 	}
-	if !rp.dir.Java.MayTakeOverHome() {
+	if !rp.dir.Java.JavaMayStartInHome() {
 		ctx, cancel := context.WithTimeout(ctx, 6*time.Second)
 		defer cancel()
 		rp.leaveIfUnlisted(ctx)

@@ -47,7 +47,7 @@ func (rd *Controller) WatchProgress(ctx context.Context) {
 			rd.wake.Send()
 		}
 		if v.Successors != nil {
-			if err := rd.dir.Raft.HandOver(v.Successors); err != nil {
+			if err := rd.dir.Raft.NameSuccessor(v.Successors); err != nil {
 				rd.cfg.Logger.Warn("this node's store makes no progress, but it is still the raft leader", "err", err)
 			}
 		}

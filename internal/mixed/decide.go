@@ -22,13 +22,13 @@ import (
 //     when an operator gave Nactor the lead does not count;
 //   - or when an operator requests it, as nactor upgrade return does for the first Java node.
 //
-// Taking the lead is one write to the store. Giving it back takes a handover, which first makes the Java
-// nodes equal to this cluster. The handover waits while the cluster is in 2.0 mode, or nactor upgrade
+// Taking the lead is one write to the store. Giving it back takes a failback, which first makes the Java
+// nodes equal to this cluster. The failback waits while the cluster is in 2.0 mode, or nactor upgrade
 // return is still preparing the node. It is rejected for good once double write is closed.
-// The handover checks that itself, starting with [View.CheckHandover], so that it can log why.
+// The failback checks that itself, starting with [View.CheckFailback], so that it can log why.
 
-// roundsToTakeOver is the number of consecutive rounds that must find no Java node.
-const roundsToTakeOver = 2
+// roundsToLead is the number of consecutive rounds that must find no Java node.
+const roundsToLead = 2
 
 // Facts are what a node knows after a round of probes.
 type Facts struct {
@@ -53,10 +53,10 @@ type History struct {
 // Decision is what a node does after a round of probes.
 type Decision struct {
 	Next *Lead // the lead to store, or nil to keep the current one
-	// StartHandover makes this node attempt a handover, which ends with [HandedOver] or logs why it cannot.
-	StartHandover bool
-	// HandoverDue makes a stopping node wait for the handover, which may need its vote.
-	HandoverDue bool
+	// StartFailback makes this node attempt a failback, which ends with [GivenBack] or logs why it cannot.
+	StartFailback bool
+	// FailbackDue makes a stopping node wait for the failback, which may need its vote.
+	FailbackDue bool
 	History     History
 }
 
@@ -65,10 +65,10 @@ type Decision struct {
 func Decide(f Facts) Decision {
 	d := Decision{History: nextHistory(f)}
 	cameBack := javaCameBack(f, d.History)
-	d.HandoverDue = cameBack && !f.DoubleWriteClosed
+	d.FailbackDue = cameBack && !f.DoubleWriteClosed
 	if f.RaftLeader {
 		d.Next = nextLead(f, d.History)
-		d.StartHandover = cameBack
+		d.StartFailback = cameBack
 	}
 	return d
 }
@@ -88,7 +88,7 @@ func nextLead(f Facts, h History) *Lead {
 	lead := f.Lead
 	java := javaNodes(f.Peers)
 	stillLast := notReplaced(f.Peers, lead.Last)
-	javaGone := lead.Java && h.AbsentRounds >= roundsToTakeOver
+	javaGone := lead.Java && h.AbsentRounds >= roundsToLead
 	switch {
 	case !lead.Decided() && f.NewCluster && len(java) > 0:
 		return &Lead{Java: true, Cause: "this cluster started among the Java nodes " + strings.Join(java, ", ")}
@@ -121,10 +121,10 @@ type Action string
 
 // The actions.
 const (
-	Merge    Action = "merge"     // exchange configs with a Java node that has returned; Nactor keeps the lead
-	Sync     Action = "sync"      // copy the latest writes of the Java nodes, which keep the lead
-	TakeOver Action = "take over" // try the same, then store [TakenOver]
-	HandOver Action = "hand over" // run a handover, which stores [HandedOver]
+	Merge        Action = "merge"     // exchange configs with a Java node that has returned; Nactor keeps the lead
+	Sync         Action = "sync"      // copy the latest writes of the Java nodes, which keep the lead
+	TakeLead     Action = "take over" // try the same, then store [TakenAtRequest]
+	GiveBackLead Action = "hand over" // run a failback, which stores [GivenBack]
 )
 
 // DecideRequest applies the rules to an operator's request that the Java nodes lead, or that Nactor does.
@@ -133,20 +133,20 @@ func DecideRequest(lead Lead, toJava bool) Action {
 	case toJava && lead.Java:
 		return Sync
 	case toJava:
-		return HandOver
+		return GiveBackLead
 	case lead.Java:
-		return TakeOver
+		return TakeLead
 	case len(lead.Awaited) > 0: // the operator confirms that they will not come back
-		return TakeOver
+		return TakeLead
 	}
 	return Merge
 }
 
-// TakenOver returns the lead that an operator has given to Nactor. It awaits no Java node.
-func TakenOver() Lead { return Lead{Cause: causeOperator} }
+// TakenAtRequest returns the lead that an operator has given to Nactor. It awaits no Java node.
+func TakenAtRequest() Lead { return Lead{Cause: causeOperator} }
 
-// HandedOver returns the lead that completes a handover.
-func HandedOver(byOperator bool) Lead {
+// GivenBack returns the lead that completes a failback.
+func GivenBack(byOperator bool) Lead {
 	if byOperator {
 		return Lead{Java: true, Cause: causeOperator}
 	}

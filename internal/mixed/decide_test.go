@@ -40,7 +40,7 @@ func TestDecide(t *testing.T) {
 		byOperator  = Lead{Version: 2, Cause: causeOperator}
 		awaitsBoth  = Lead{Version: 2, Cause: noneLeft, Awaited: both, Last: b}
 
-		handover = Decision{StartHandover: true, HandoverDue: true}
+		failback = Decision{StartFailback: true, FailbackDue: true}
 	)
 	isNew := func(f *Facts) { f.NewCluster = true }
 	follower := func(f *Facts) { f.RaftLeader = false }
@@ -122,17 +122,17 @@ func TestDecide(t *testing.T) {
 		{
 			rule: "a returning Java node leads again, after a handover",
 			lead: nactorLeads, rounds: []round{{Down}, {Java}, {Java}},
-			want: handover,
+			want: failback,
 		},
 		{
 			rule: "it may listen for a while before it responds",
 			lead: nactorLeads, rounds: []round{{Down}, {Unresponsive}, {Unresponsive}, {Java}},
-			want: handover,
+			want: failback,
 		},
 		{
 			rule: "an awaited Java node leads again even if no node saw it start",
 			lead: Lead{Version: 2, Awaited: a}, rounds: []round{{Java}},
-			want: handover,
+			want: failback,
 		},
 		{
 			rule: "a Java node that was only slow has not returned",
@@ -149,12 +149,12 @@ func TestDecide(t *testing.T) {
 		{
 			rule: "only the raft leader runs the handover, but all nodes wait for it",
 			lead: nactorLeads, given: follower, rounds: []round{{Down}, {Java}},
-			want: Decision{HandoverDue: true},
+			want: Decision{FailbackDue: true},
 		},
 		{
 			rule: "no node waits for a handover once double write is closed",
 			lead: nactorLeads, given: func(f *Facts) { f.DoubleWriteClosed = true }, rounds: []round{{Down}, {Java}},
-			want: Decision{StartHandover: true},
+			want: Decision{StartFailback: true},
 		},
 		{
 			rule: "an operator's decision overrides an earlier return",
@@ -163,12 +163,12 @@ func TestDecide(t *testing.T) {
 		{
 			rule: "no other decision overrides it",
 			lead: nactorLeads, given: sawRestart, rounds: []round{{Java}},
-			want: handover,
+			want: failback,
 		},
 		{
 			rule: "an operator's decision does not override a later return",
 			lead: byOperator, rounds: []round{{Down}, {Java}},
-			want: handover,
+			want: failback,
 		},
 	} {
 		t.Run(tt.rule, func(t *testing.T) {
@@ -184,7 +184,7 @@ func TestDecide(t *testing.T) {
 }
 
 func describe(d Decision) string {
-	return fmt.Sprintf("next lead: %+v, start a handover: %t, handover due: %t", d.Next, d.StartHandover, d.HandoverDue)
+	return fmt.Sprintf("next lead: %+v, start a handover: %t, handover due: %t", d.Next, d.StartFailback, d.FailbackDue)
 }
 
 func TestDecideRequest(t *testing.T) {
@@ -193,10 +193,10 @@ func TestDecideRequest(t *testing.T) {
 		lead             Lead
 		toJava, toNactor Action
 	}{
-		{"there never was a Java node", Lead{}, HandOver, Merge},
-		{"Java leads", Lead{Version: 1, Java: true}, Sync, TakeOver},
-		{"Nactor leads", Lead{Version: 2}, HandOver, Merge},
-		{"a Java node is awaited", Lead{Version: 2, Awaited: []string{"a"}}, HandOver, TakeOver},
+		{"there never was a Java node", Lead{}, GiveBackLead, Merge},
+		{"Java leads", Lead{Version: 1, Java: true}, Sync, TakeLead},
+		{"Nactor leads", Lead{Version: 2}, GiveBackLead, Merge},
+		{"a Java node is awaited", Lead{Version: 2, Awaited: []string{"a"}}, GiveBackLead, TakeLead},
 	} {
 		if got := DecideRequest(tt.lead, true); got != tt.toJava {
 			t.Errorf("%s, and Java is to lead: got %q, want %q", tt.when, got, tt.toJava)

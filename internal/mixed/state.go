@@ -17,7 +17,7 @@ type State struct {
 	peers  atomic.Pointer[[]Peer] // nil before the first probe
 	frozen atomic.Pointer[freezeState]
 
-	handover atomic.Pointer[switchover.Handover]
+	failback atomic.Pointer[switchover.Failback]
 }
 
 // Lead returns the latest [Lead] known to this node.
@@ -52,11 +52,11 @@ func (s *State) JavaNodesByUptime() []string {
 	return javaNodes(peers)
 }
 
-// Handover returns the state of the last handover to the Java nodes that this node has run, or nil.
-func (s *State) Handover() *switchover.Handover { return s.handover.Load() }
+// Failback returns the state of the last failback to the Java nodes that this node has run, or nil.
+func (s *State) Failback() *switchover.Failback { return s.failback.Load() }
 
-// SetHandover sets what [State.Handover] returns.
-func (s *State) SetHandover(h *switchover.Handover) { s.handover.Store(h) }
+// SetFailback sets what [State.Failback] returns.
+func (s *State) SetFailback(h *switchover.Failback) { s.failback.Store(h) }
 
 // Gone reports whether the last probe showed for certain that no Java node is running.
 func (s *State) Gone() bool { return s.Peers() != nil && AllGone(s.Peers()) }

@@ -66,9 +66,9 @@ func (v *View) hasObserver() bool { return v.hosts.Load() != nil }
 // EmbeddedStorage reports whether configs and users are in the store, and not in a database.
 func (v *View) EmbeddedStorage() bool { return v.Settings.Storage == settings.Embedded }
 
-// MayTakeOverHome reports whether a Java node may start in this node's home and join leading Java
+// JavaMayStartInHome reports whether a Java node may start in this node's home and join leading Java
 // nodes.
-func (v *View) MayTakeOverHome() bool { return v.Lead() && v.HadJava() }
+func (v *View) JavaMayStartInHome() bool { return v.Lead() && v.HadJava() }
 
 // PeerAt returns the Java node at address, or nil if there is none. While the Java nodes lead, one
 // that has stopped responding still counts.
@@ -115,9 +115,9 @@ func (v *View) LeadStatus() *switchover.Lead {
 	case !lead.Decided():
 		return nil
 	case lead.Java:
-		return &switchover.Lead{By: "java", Since: lead.DecidedAt, Cause: lead.Cause, Handover: v.Observed.Handover()}
+		return &switchover.Lead{By: "java", Since: lead.DecidedAt, Cause: lead.Cause, Failback: v.Observed.Failback()}
 	}
-	return &switchover.Lead{By: "nactor", Since: lead.DecidedAt, Cause: lead.Cause, Handover: v.Observed.Handover()}
+	return &switchover.Lead{By: "nactor", Since: lead.DecidedAt, Cause: lead.Cause, Failback: v.Observed.Failback()}
 }
 
 // TokenKey returns the Java nodes' token key for as long as their tokens can be valid. While a
@@ -230,9 +230,9 @@ func (v *View) Resolve() {
 	v.hosts.Store(&all)
 }
 
-// CheckHandover returns an error if the Java nodes must not take over the lead, because the cluster
+// CheckFailback returns an error if the Java nodes must not take over the lead, because the cluster
 // is in 2.0 mode.
-func (v *View) CheckHandover() error {
+func (v *View) CheckFailback() error {
 	switch decision := v.Decision(); {
 	case decision.Mode == switchover.V1:
 		return nil

@@ -30,12 +30,12 @@ func TestSlowClientsAreNoBacklog(t *testing.T) {
 	}
 }
 
-func TestBacklogAfterTakeover(t *testing.T) {
+func TestBacklogAfterFailover(t *testing.T) {
 	var clock BeatClock
 	clock.ResetTimeout(1)
 	for i := range 20 {
 		queued := clock.Receive(clock.TimeoutStart().Add(25*time.Second), DefaultBeatTimeout)
-		if want := i <= takeoverCredit; queued != want {
+		if want := i <= failoverCredit; queued != want {
 			t.Errorf("overdue heartbeat %d counts as queued: %t, want %t", i, queued, want)
 		}
 	}

@@ -29,7 +29,7 @@ type BeatClock struct {
 // For how many overdue heartbeats in a row a client is believed.
 const (
 	maxCredit      = 40 // a punctual one
-	takeoverCredit = 10 // one whose earlier heartbeats went to another owner, or came before a restart
+	failoverCredit = 10 // one whose earlier heartbeats went to another owner, or came before a restart
 )
 
 // regularCredit is the credit from which heartbeats count as regular.
@@ -42,7 +42,7 @@ func (c *BeatClock) Receive(at Instant, timeout time.Duration) (queued bool) {
 	overdue := silence >= max(timeout, DefaultBeatTimeout)
 	repeated := silence < minBeatInterval/2
 	if c.LastBeat() == 0 {
-		c.credit.Store(takeoverCredit)
+		c.credit.Store(failoverCredit)
 	}
 	c.RecordBeat(at)
 	switch credit := c.credit.Load(); {

@@ -57,7 +57,7 @@ func (d *decision) absorb() (n *census, changed, interrupted bool) {
 	w, e, stored := &d.w.baking, &d.w.evidence, cmp.Or(d.evidence(), &Evidence{})
 	m := moment{elapsed: min(d.now.Sub(w.observed), maxGap), tolerance: d.Plan.tolerance()}
 	if w.observed.IsZero() || stored.Revision > e.Revision { // this driver takes over
-		*w = baking{evidence: evidenceOf(&d.Record, &d.o), step: d.Step, processes: d.Processes, concern: takingOver}
+		*w = baking{evidence: evidenceOf(&d.Record, &d.o), step: d.Step, processes: d.Processes, concern: notObserved}
 		m.elapsed = 0
 		if d.evidence() != nil {
 			w.baked = time.Duration(d.Progress.BakedMs) * time.Millisecond
@@ -108,8 +108,8 @@ func (d *decision) absorb() (n *census, changed, interrupted bool) {
 	return n, changed, interrupted || added || queryBad
 }
 
-// takingOver stands for the observation before a driver's first.
-var takingOver = &Reason{Code: Recovering}
+// notObserved stands for the observation before a driver's first.
+var notObserved = &Reason{Code: Recovering}
 
 func (d *decision) act(n *census, interrupted bool) {
 	// A pause at a manual step, or for missing data, keeps the step at its size.

@@ -67,8 +67,8 @@ func (j *javaSettings) loginDefaults() source {
 	return source{DefaultSource, values}
 }
 
-// ManagementProblems names who must log in after the takeover of a Nacos 3 that protects only management.
-func (t *Takeover) ManagementProblems() (all []Problem) {
+// ManagementProblems names who must log in after the replacement of a Nacos 3 that protects only management.
+func (t *Carryover) ManagementProblems() (all []Problem) {
 	p := t.properties()
 	if !p.ProtectsManagement() || p.AuthEnabled() {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"nactor/internal/auth"
 )
 
-func TestTakeoverKeepsTheLoginOfNacos3(t *testing.T) {
+func TestCarryoverKeepsTheLoginOfNacos3(t *testing.T) {
 	const nacos3 = keyMainPort + "=8848 "
 	type protection struct{ management, admin, console, trustsLocalhost bool }
 	for lines, want := range map[string]protection{
@@ -28,7 +28,7 @@ func TestTakeoverKeepsTheLoginOfNacos3(t *testing.T) {
 		os.Mkdir(filepath.Join(home, "conf"), 0o755)
 		os.WriteFile(filepath.Join(home, mainFile), []byte(text), 0o600)
 		java := JavaCommand{Args: []string{"java", "--spring.config.additional-location=file:" + home + "/conf/"}}
-		plan, err := PlanTakeover(home, java, nil)
+		plan, err := PlanCarryover(home, java, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -54,7 +54,7 @@ func TestTakeoverKeepsTheLoginOfNacos3(t *testing.T) {
 	}
 }
 
-func TestTakeoverSaysWhoMustLogIn(t *testing.T) {
+func TestCarryoverSaysWhoMustLogIn(t *testing.T) {
 	const strong = keyTokenSecret + "=YSBuZXcga2V5IHRoYXQgb25seSB0aGlzIHRlc3QgZXZlciB1c2Vz"
 	for flag, want := range map[string]string{
 		strong: "[]",
@@ -62,7 +62,7 @@ func TestTakeoverSaysWhoMustLogIn(t *testing.T) {
 		keyLegacyAdminAPI + "=true":                    "v1 and v2",
 		keyAuthType + "=custom":                        "is not supported",
 	} {
-		plan, err := PlanTakeover(t.TempDir(), JavaCommand{Args: []string{"java", "-D" + keyDeployment + "=merged", "-D" + flag}}, nil)
+		plan, err := PlanCarryover(t.TempDir(), JavaCommand{Args: []string{"java", "-D" + keyDeployment + "=merged", "-D" + flag}}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -73,14 +73,14 @@ func TestTakeoverSaysWhoMustLogIn(t *testing.T) {
 }
 
 // Without the setting, this server would reject public addresses, and serve all others without a login.
-func TestTakeoverWritesWhetherJavaRequiresLogin(t *testing.T) {
+func TestCarryoverWritesWhetherJavaRequiresLogin(t *testing.T) {
 	for _, tt := range []struct{ version, flag, want string }{
 		{"1.4.8", "", "false"},
 		{"3.2.2", "", "false"},
 		{"3.3.2", "", "true"},
 		{"3.3.2", "-D" + keyAuth + "=false", "false"},
 	} {
-		plan, err := PlanTakeover(t.TempDir(), JavaCommand{Args: []string{"java", tt.flag}, Version: tt.version}, nil)
+		plan, err := PlanCarryover(t.TempDir(), JavaCommand{Args: []string{"java", tt.flag}, Version: tt.version}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

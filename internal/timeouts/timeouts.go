@@ -15,9 +15,9 @@ const (
 	// LinkTimeout is how long a link may be silent before messages take a route around it. It
 	// leaves time for a retry within MaxPause.
 	LinkTimeout = time.Second
-	// HandoverGrace is how long a new owner suspends heartbeat timeouts after it has synced.
+	// NewOwnerGrace is how long a new owner suspends heartbeat timeouts after it has synced.
 	// Heartbeats that the previous owner received may still be in flight.
-	HandoverGrace = time.Second
+	NewOwnerGrace = time.Second
 	// MaxPause is the longest pause after which a process may continue without rejoining the
 	// cluster. It is also how long a peer may leave messages unacknowledged before it is reported
 	// as unresponsive.

@@ -66,7 +66,7 @@ func TestMixedElectionTimeouts(t *testing.T) {
 		defer net.close(t)
 		patient := net.nodes["a"]
 		time.Sleep(time.Second)
-		if err := net.leader().HandOver([]string{patient.NodeID()}); err != nil {
+		if err := net.leader().NameSuccessor([]string{patient.NodeID()}); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second)

@@ -31,10 +31,10 @@ const (
 
 // progress is the state that the goroutines which watch this replica share.
 type progress struct {
-	disk       diskMeter
-	full       atomic.Bool
-	stall      atomic.Uint32 // a nodestate.Stall
-	handedOver atomic.Uint64 // the last term in which this node has named a successor
+	disk           diskMeter
+	full           atomic.Bool
+	stall          atomic.Uint32 // a nodestate.Stall
+	successorNamed atomic.Uint64 // the last term in which this node has named a successor
 }
 
 // Stall returns why this replica makes no progress, if it does not.
@@ -127,12 +127,12 @@ func (w *replicaWatch) update(r *Store, full bool) nodestate.Stall {
 	return w.stall
 }
 
-// HandOver asks one of the given members to replace this node as the leader, once in a term. Unlike
+// NameSuccessor asks one of the given members to replace this node as the leader, once in a term. Unlike
 // raft's leadership transfer it does not need raft's main loop, which a stalled disk blocks. If that
 // member's log is too short to win, its campaign still ends this node's term.
-func (r *Store) HandOver(successors []string) error {
+func (r *Store) NameSuccessor(successors []string) error {
 	term := r.raft.CurrentTerm()
-	if !r.IsLeader() || r.progress.handedOver.Load() == term {
+	if !r.IsLeader() || r.progress.successorNamed.Load() == term {
 		return nil
 	}
 	var err error
@@ -145,7 +145,7 @@ func (r *Store) HandOver(successors []string) error {
 		self := []byte(r.id.Store)
 		request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self}}
 		if err = r.transport.TimeoutNow(id, raft.ServerAddress(peers[i].Addr), request, new(raft.TimeoutNowResponse)); err == nil {
-			r.progress.handedOver.Store(term)
+			r.progress.successorNamed.Store(term)
 			r.opt.Logger.Warn("this node's store makes no progress: handing over leadership", "to", id, "address", peers[i].Addr)
 			return nil
 		}

@@ -88,7 +88,7 @@ func TestStallLastsUntilCaughtUp(t *testing.T) {
 	})
 }
 
-func TestHandOverWhileTheDiskHangs(t *testing.T) {
+func TestNameSuccessorWhileTheDiskHangs(t *testing.T) {
 	inSim(t, func(t *testing.T, net *simNet) {
 		old := net.leader()
 		_, successor := net.follower()
@@ -99,7 +99,7 @@ func TestHandOverWhileTheDiskHangs(t *testing.T) {
 		}
 		term := old.Status().Term
 		for range 3 { // the old leader cannot learn of its successor, and must not depose it
-			if err := old.HandOver([]string{successor.NodeID()}); err != nil {
+			if err := old.NameSuccessor([]string{successor.NodeID()}); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)

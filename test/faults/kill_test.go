@@ -14,7 +14,7 @@ const (
 
 	// How soon writes succeed again; see "Failover" in docs/clustering.md.
 	writeRecoveryLimit = 3 * time.Second // after a kill
-	takeoverLimit      = 8 * time.Second // after a node has stopped responding
+	failoverLimit      = 8 * time.Second // after a node has stopped responding
 )
 
 // F2: a node that owns services is killed. The other nodes take them over, and nothing is lost.

@@ -27,6 +27,6 @@ func TestPause(t *testing.T) {
 	})
 	resumed.Wait()
 	r.runLoad(settle + 3*time.Second)
-	r.within("writes to its services recover", takeoverLimit, took...)
+	r.within("writes to its services recover", failoverLimit, took...)
 	r.end()
 }

@@ -296,9 +296,9 @@ func ignoreExit(err error) error {
 	return err
 }
 
-// TestStopWithoutHandover logs what clients observe when a Java node is stopped without nactor
+// TestStopWithoutPreparation logs what clients observe when a Java node is stopped without nactor
 // upgrade.
-func TestStopWithoutHandover(t *testing.T) {
+func TestStopWithoutPreparation(t *testing.T) {
 	nodes, l := startJava(t)
 	nodes[2].Terminate()
 	pause(t, settleTime)

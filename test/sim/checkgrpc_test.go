@@ -111,7 +111,7 @@ func (s *sighting) removalDue(r *request) time.Time {
 		switch {
 		case conn.detached:
 			end = s.faults.afterPause(origin.name, end, end.Add(detachLimit))
-		case end.Sub(conn.tookOverAt) <= reconnectWindow || s.faults.resumedWithin(origin.name, end, reconnectWindow):
+		case end.Sub(conn.displacedAt) <= reconnectWindow || s.faults.resumedWithin(origin.name, end, reconnectWindow):
 			end = s.faults.afterPause(origin.name, end, end.Add(reconnectWindow))
 		}
 		t := s.faults.due(origin.name, n, end)
@@ -120,7 +120,7 @@ func (s *sighting) removalDue(r *request) time.Time {
 		}
 	}
 
-	orphanedAt := lostAt.Add(takeoverLimit) // until its node's loss is noticed, it counts as connected
+	orphanedAt := lostAt.Add(failoverLimit) // until its node's loss is noticed, it counts as connected
 	if conn.detached {
 		orphanedAt = earliest(orphanedAt, s.faults.due(origin.name, n, conn.endedAt))
 	}
@@ -155,8 +155,8 @@ func (s *sighting) undone(r *request) bool {
 	return r.acked == never && r.conn.endedAt != never && slices.ContainsFunc(s.faults, cut)
 }
 
-// tookOver returns when a connection's first publication was acknowledged on the node's side.
-func (s *sighting) tookOver(c *conn) time.Time {
+// displaced returns when a connection's first publication was acknowledged on the node's side.
+func (s *sighting) displaced(c *conn) time.Time {
 	for _, r := range c.client.requests {
 		unmerged := func(d disturbance) bool { return d.separates(c.node.name, s.node.name) && d.merging(r.acked) }
 		if r.conn == c && r.acked != never && !slices.ContainsFunc(s.faults, unmerged) && !s.faults.undetected(r.acked) {
@@ -188,7 +188,7 @@ func (s *sighting) keptUntil(r *request) time.Time {
 		}
 	}
 	for _, later := range c.client.requests[r.generation+1:] {
-		if later.conn != c && end.Before(s.now) && !end.Before(s.tookOver(later.conn)) {
+		if later.conn != c && end.Before(s.now) && !end.Before(s.displaced(later.conn)) {
 			return never
 		}
 	}

@@ -139,7 +139,7 @@ func TestHangingFollowerKeepsItsLeader(t *testing.T) {
 }
 
 // A successor wins its first election, although its idle connections to the other voter are broken.
-func TestHandoverAfterBrokenConnections(t *testing.T) {
+func TestLeaderChangeAfterBrokenConnections(t *testing.T) {
 	tier.CI(t)
 	inWorld(t, 1, threeNodes, func(w *world) {
 		w.startAll()

@@ -35,7 +35,7 @@ type conn struct {
 	predecessor  string // the connection whose address it has taken over
 	reconnecting bool   // it has closed just after that, and nothing else keeps its client listed
 
-	heardAt, probedAt, resetAt, tookOverAt, endedAt time.Time
+	heardAt, probedAt, resetAt, displacedAt, endedAt time.Time
 }
 
 // subscription is what a connection was last pushed of a service.
@@ -79,13 +79,13 @@ func (c *conn) execute(ctx context.Context, r *request) error {
 	if len(r.endpoints) == 0 {
 		return c.handle.Withdraw(ctx, c.client.key, &naming.Addr{IP: c.client.ip, Port: r.withdrawn.port, Cluster: r.withdrawn.cluster})
 	}
-	c.noteTakeover(r)
+	c.noteDisplacement(r)
 	return c.handle.Publish(ctx, c.client.key, r.instances())
 }
 
-// noteTakeover records that a connection's first publication has an address that its node lists for
+// noteDisplacement records that a connection's first publication has an address that its node lists for
 // another.
-func (c *conn) noteTakeover(r *request) {
+func (c *conn) noteDisplacement(r *request) {
 	c.node.w.model.Lock()
 	defer c.node.w.model.Unlock()
 	v := c.node.Views.View(c.client.key)
@@ -94,7 +94,7 @@ func (c *conn) noteTakeover(r *request) {
 	}
 	for _, e := range r.endpoints {
 		if others := naming.AtHost(v.Instances, c.client.ip, e.port); len(others) > 0 {
-			c.predecessor, c.tookOverAt = others[0].Client.ID, time.Now()
+			c.predecessor, c.displacedAt = others[0].Client.ID, time.Now()
 			return
 		}
 	}
@@ -137,7 +137,7 @@ func (c *conn) close(why string) {
 	open, reset := c.endedAt == never && n.exitedAt == never, c.resetAt != never
 	if open {
 		c.endedAt, c.detached = time.Now(), reset || n.draining
-		c.reconnecting = time.Since(c.tookOverAt) < reconnectWindow && c.succeeds()
+		c.reconnecting = time.Since(c.displacedAt) < reconnectWindow && c.succeeds()
 		n.conns = slices.DeleteFunc(n.conns, func(o *conn) bool { return o == c })
 		c.client.log("%s is %s, detached: %v", c.id, why, c.detached)
 	}

@@ -217,7 +217,7 @@ func TestWritesAreRejectedWhileLeaderChanges(t *testing.T) {
 	})
 }
 
-// A Java node misses a service that is created during the leader change of a takeover.
+// A Java node misses a service that is created during the leader change of a change of lead.
 func TestRemainingJavaNodesAreRepaired(t *testing.T) {
 	for _, command := range []string{byReplace, "stop"} {
 		t.Run(command, func(t *testing.T) {

@@ -50,17 +50,17 @@ func TestSizes(t *testing.T) {
 			w.net.Pause(dead) // like a power failure: no messages, and its connections stay open
 			key := slices.IndexFunc(keys(1000), func(k naming.Key) bool { return w.node(dead).Services.Owner(k) == dead })
 			orphan := keys(1000)[key]
-			takeover := w.within(time.Minute, "all nodes have reassigned the dead node's services", func() bool {
+			failover := w.within(time.Minute, "all nodes have reassigned the dead node's services", func() bool {
 				return !slices.ContainsFunc(w.serving(), func(n *node) bool { return n.name != dead && n.Services.Owner(orphan) == dead })
 			})
-			if takeover > failoverLimit {
-				t.Errorf("%d nodes: failover took %v", size, takeover)
+			if failover > failoverLimit {
+				t.Errorf("%d nodes: failover took %v", size, failover)
 			}
 			slices.Sort(ackTimes)
 			slices.Sort(replicationTimes)
 			t.Logf("%2d nodes: registration acknowledged after %v, on all nodes after %v (slowest %v), %d bytes between nodes; takeover after %v; %d bytes per second from each idle node",
 				size, ackTimes[registrations/2].Round(100*time.Microsecond), replicationTimes[registrations/2].Round(100*time.Microsecond), replicationTimes[registrations-1].Round(100*time.Microsecond),
-				sent.Bytes/registrations, takeover.Round(10*time.Millisecond), idleRate/size)
+				sent.Bytes/registrations, failover.Round(10*time.Millisecond), idleRate/size)
 		})
 	}
 }

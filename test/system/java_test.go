@@ -174,7 +174,7 @@ func (b *heartbeats) send(members []string, n int, instance string) {
 }
 
 // A cluster of Java nodes is migrated to Nactor node by node. Clients do not notice.
-func TestTakesOverFromJava(t *testing.T) {
+func TestTakesTheLeadFromJava(t *testing.T) {
 	t.Parallel()
 	const services, instances = 20, 3
 	a := startJavaCluster(t, 3)
@@ -303,9 +303,9 @@ func (a *mixedCluster) setLead(i int, by string) error {
 }
 
 // Three Nactor nodes start at once next to the last Java node and form one cluster. Then the last
-// Java node stops, and the Nactor leader, which would decide on the takeover, is killed with kill
+// Java node stops, and the Nactor leader, which would decide on the change of lead, is killed with kill
 // -9.
-func TestTakesOverWithoutTheLeader(t *testing.T) {
+func TestTakesTheLeadWithoutTheLeader(t *testing.T) {
 	t.Parallel()
 	const services, instances = 5, 3
 	a := startJavaCluster(t, 4)
@@ -412,7 +412,7 @@ func (a *mixedCluster) checkAll(i, services, instances int) error {
 
 // Clients can log in at any node and all nodes accept their tokens, although the Java nodes use the
 // default signing key, which Nactor does not adopt as its own.
-func TestTakesOverWithAuth(t *testing.T) {
+func TestTakesTheLeadWithAuth(t *testing.T) {
 	t.Parallel()
 	key := auth.DecodeSecret(auth.DefaultNacosSecret)
 	control, _ := accesstest.Control(t, func(c *access.Config) { c.Secret = func() (auth.Secret, error) { return key, nil } })

@@ -70,9 +70,9 @@ func (b *Bridge) current() *session {
 
 const (
 	pollInterval = 250 * time.Millisecond // how often the settings and the role are read
-	// handoverTime is how long a node keeps working after it has lost its role, so that its
+	// roleOverlap is how long a node keeps working after it has lost its role, so that its
 	// successor can take over.
-	handoverTime = 10 * time.Second
+	roleOverlap = 10 * time.Second
 	// connectTimeout is how long a remote server that fails is retried before failing over to the
 	// next. An attempt that is merely slow is not cut short.
 	connectTimeout = 3 * time.Second
@@ -111,7 +111,7 @@ func (b *Bridge) Run(ctx context.Context) {
 		if role != RoleIdle {
 			lastActive = time.Now()
 		}
-		active := role != RoleIdle || time.Since(lastActive) < handoverTime
+		active := role != RoleIdle || time.Since(lastActive) < roleOverlap
 		desired, err := b.Settings()
 		loaded = loaded || err == nil
 		if changed := !reflect.DeepEqual(current, desired); err == nil && (changed || active != (b.current() != nil) && desired.On()) {

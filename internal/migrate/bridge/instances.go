@@ -346,7 +346,7 @@ func (y *syncer) permits(key naming.Key) func(*naming.Instance) services.Permit 
 		case err != nil:
 			return services.MayNot
 		case c.claimed(counts[instancePart(in)], base):
-			return services.MayTakeOver
+			return services.MayReregister
 		case base.Fields == nil:
 			return services.MayCreate
 		}

@@ -17,7 +17,7 @@ import (
 // The leader creates and withdraws these records, as far as the syncer permits; see instances.go.
 
 const (
-	maxTakeovers       = 8                // concurrent takeovers
+	maxReregistrations = 8                // concurrent reregistrations
 	rejectedRetryDelay = 15 * time.Second // after the remote has rejected a record
 	// withdrawRecordsTimeout bounds how long a stopping bridge spends withdrawing its records.
 	withdrawRecordsTimeout = 30 * time.Second
@@ -56,7 +56,7 @@ func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service,
 			r.Instance = services.Marked(r.Instance, s.mark)
 		}
 		if r.Shared {
-			s.takeOver(ctx, key, r.Instance)
+			s.reregister(ctx, key, r.Instance)
 		} else {
 			changes = append(changes, recordChange{key, r})
 		}
@@ -81,18 +81,18 @@ func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service,
 	})
 }
 
-// takeOver registers an instance on the remote as soon as its application deregisters it there.
-// That requires frequent polling, so at most maxTakeovers run at a time. Instances beyond that
+// reregister registers an instance on the remote as soon as its application deregisters it there.
+// That requires frequent polling, so at most maxReregistrations run at a time. Instances beyond that
 // limit are missing on the remote for about a second.
-func (s *session) takeOver(ctx context.Context, key naming.Key, in *naming.Instance) {
+func (s *session) reregister(ctx context.Context, key naming.Key, in *naming.Instance) {
 	select {
-	case s.takeoverSem <- struct{}{}:
+	case s.reregisterSem <- struct{}{}:
 	default:
 		return
 	}
 	s.wg.Go(func() {
-		defer func() { <-s.takeoverSem }()
-		s.server.TakeOver(ctx, key, in, func() bool {
+		defer func() { <-s.reregisterSem }()
+		s.server.Reregister(ctx, key, in, func() bool {
 			view := s.cfg.Views.View(key)
 			return view != nil && view.FindClient(in.IP, in.Port, false) != nil
 		})

@@ -27,16 +27,16 @@ const (
 
 // session syncs this cluster with one remote server.
 type session struct {
-	cfg          Config
-	settings     Settings
-	server       *nacos.Server
-	takeover     *atomic.Pointer[takeover] // the bridge's
-	mirrorClient *naming.Client
-	parked       nacos.Parked // by the previous session; see [session.unparkEnded]
-	sem          chan struct{}
-	recordSem    chan struct{} // limits concurrent requests for remote instances
-	takeoverSem  chan struct{}
-	wg           sync.WaitGroup
+	cfg           Config
+	settings      Settings
+	server        *nacos.Server
+	takeover      *atomic.Pointer[takeover] // the bridge's
+	mirrorClient  *naming.Client
+	parked        nacos.Parked // by the previous session; see [session.unparkEnded]
+	sem           chan struct{}
+	recordSem     chan struct{} // limits concurrent requests for remote instances
+	reregisterSem chan struct{}
+	wg            sync.WaitGroup
 
 	mu          sync.Mutex
 	leader      bool
@@ -104,22 +104,22 @@ func (b *Bridge) newSession(settings Settings, serverIndex int) (*session, error
 	options.Token = b.tokenFor(settings)
 	server, err := nacos.New(options)
 	return &session{
-		cfg:          b.cfg,
-		settings:     settings,
-		server:       server,
-		takeover:     &b.takeover,
-		logLimit:     new(logging.Limiter),
-		mirrorClient: naming.MirrorClient(b.cfg.ProcessID()),
-		sem:          make(chan struct{}, maxInFlight),
-		recordSem:    make(chan struct{}, maxInFlight),
-		takeoverSem:  make(chan struct{}, maxTakeovers),
-		pending:      map[naming.Key]*serviceUpdate{},
-		namespaces:   map[string]namespaceState{},
-		discoverErr:  errConnecting,
-		rejected:     map[naming.Key]error{},
-		wake:         wake.New(),
-		connErr:      errConnecting,
-		failoverAt:   time.Now().Add(connectTimeout),
+		cfg:           b.cfg,
+		settings:      settings,
+		server:        server,
+		takeover:      &b.takeover,
+		logLimit:      new(logging.Limiter),
+		mirrorClient:  naming.MirrorClient(b.cfg.ProcessID()),
+		sem:           make(chan struct{}, maxInFlight),
+		recordSem:     make(chan struct{}, maxInFlight),
+		reregisterSem: make(chan struct{}, maxReregistrations),
+		pending:       map[naming.Key]*serviceUpdate{},
+		namespaces:    map[string]namespaceState{},
+		discoverErr:   errConnecting,
+		rejected:      map[naming.Key]error{},
+		wake:          wake.New(),
+		connErr:       errConnecting,
+		failoverAt:    time.Now().Add(connectTimeout),
 	}, err
 }
 

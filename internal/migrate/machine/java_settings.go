@@ -15,7 +15,7 @@ import (
 
 // JavaSettings are the settings of a Java node, on their way into the settings file of its home.
 type JavaSettings struct {
-	*settings.Takeover
+	*settings.Carryover
 	home       string
 	java       Process
 	unwritable error // why the file cannot be changed
@@ -39,16 +39,16 @@ func ResolveSettings(home string, java *Process, hasStore bool) (*JavaSettings, 
 	}
 	command := java.Command.Java()
 	command.Version = cmp.Or(java.Version, java.Command.jarVersion())
-	t, err := settings.PlanTakeover(home, command, lasting)
+	t, err := settings.PlanCarryover(home, command, lasting)
 	if err != nil {
 		return nil, err
 	}
-	s := &JavaSettings{Takeover: t, home: home, java: *java}
+	s := &JavaSettings{Carryover: t, home: home, java: *java}
 	if len(t.Changes) > 0 {
 		s.unwritable = CheckSettingsWritable(home)
 	}
 	if s.unwritable != nil && runsWithoutUnit { // a restart has the container's variables, but not this shell's
-		restarted, err := settings.PlanTakeover(home, command, java.InitEnv)
+		restarted, err := settings.PlanCarryover(home, command, java.InitEnv)
 		if err != nil {
 			return nil, err
 		}
@@ -139,7 +139,7 @@ func (m *Machine) CheckEdits() error {
 	if err != nil || m.Force || m.JavaProc != nil || !HasCarriedSettings(m.Home) {
 		return nil
 	}
-	t, err := settings.PlanTakeover(m.Home, c.Java(), nil)
+	t, err := settings.PlanCarryover(m.Home, c.Java(), nil)
 	if err != nil {
 		return err
 	}

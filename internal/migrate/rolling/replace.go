@@ -79,7 +79,7 @@ func (r *replacement) run(ctx context.Context) (err error) {
 		{Name: "start the new server", Run: r.start},
 		{Name: "check the raft groups", Run: r.prepareRaft},
 		{Name: "copy services, configs and users", Run: r.copyAhead},
-		{Name: "take over", Run: r.takeOver},
+		{Name: "take over", Run: r.swapServers},
 		{Name: "wait until it is ready", Run: r.awaitReady},
 		{Name: "wait for heartbeats", Run: r.awaitHeartbeats},
 	})

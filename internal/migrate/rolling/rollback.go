@@ -71,7 +71,7 @@ func (r *rollback) run(ctx context.Context) error {
 		{Name: "stop Nactor", Run: r.stop},
 		{Name: "start Java, which takes a minute or two", Run: r.monitored(r.startJava)},
 		{Name: "copy configs and users", Run: r.monitored(r.restoreEmbedded)},
-		{Name: "hand over services", Run: r.monitored(r.handOver)},
+		{Name: "hand over services", Run: r.monitored(r.giveServices)},
 		{Name: "wait until it lists everything", Run: r.monitored(r.awaitSync)},
 		{Name: "wait for heartbeats", Run: r.monitored(r.awaitHeartbeats)},
 	})

@@ -68,7 +68,7 @@ func (r *rollback) copyConfigs(ctx context.Context) error {
 		return err
 	}
 	e, err = r.upgradeStatus(ctx, r.nactor[0])
-	if merged := e.Lead != nil && e.Lead.Handover != nil; err != nil || merged {
+	if merged := e.Lead != nil && e.Lead.Failback != nil; err != nil || merged {
 		return err
 	}
 	r.noteDiscarded("all configs and namespaces that were written at the Java node before it led: the release of " +
@@ -101,7 +101,7 @@ func (r *rollback) repeatDeletions(ctx context.Context) error {
 	})
 }
 
-// mergeConfigs makes the Nactor node that will run the handover exchange configs with the first Java
+// mergeConfigs makes the Nactor node that will run the failback exchange configs with the first Java
 // node. Call it only while Nactor leads.
 func (r *rollback) mergeConfigs(ctx context.Context) error {
 	if r.Config.Storage != settings.Embedded {
@@ -117,7 +117,7 @@ func (r *rollback) printDiscarded(ctx context.Context) {
 	if r.Config.Storage != settings.Embedded || r.pid == 0 || !javahome.StartedFirst(r.Home) || len(r.nactor) == 0 {
 		return
 	}
-	lines := slices.Concat(r.discarded, r.handoverState(context.WithoutCancel(ctx)).Discarded)
+	lines := slices.Concat(r.discarded, r.failbackState(context.WithoutCancel(ctx)).Discarded)
 	r.printWrites(append(lines, r.lostDeletions(javahome.StartedFirstAt(r.Home))...))
 }
 

@@ -28,8 +28,8 @@ import (
 // than a minute after it has acknowledged it.
 const restoreTimeout = 150 * time.Second
 
-// handOver gives the Java node the services of the other nodes.
-func (r *rollback) handOver(ctx context.Context) (string, error) {
+// giveServices gives the Java node the services of the other nodes.
+func (r *rollback) giveServices(ctx context.Context) (string, error) {
 	ctx, cancel := progress.WithTimeout(ctx, restoreTimeout)
 	defer cancel()
 	if len(r.others) > 0 {
@@ -95,7 +95,7 @@ func (r *rollback) giveLeadToJava(ctx context.Context) (result string, err error
 		return "", err
 	}
 	result = "all services and instances; Java leads"
-	if h := r.handoverState(ctx); h.PauseMillis > 0 {
+	if h := r.failbackState(ctx); h.PauseMillis > 0 {
 		result += fmt.Sprintf("; writes waited for at most %.1f s", float64(h.PauseMillis)/1000)
 	}
 	return result, r.serve(ctx)
@@ -111,7 +111,7 @@ func (r *rollback) requestLead(ctx context.Context, side string) error {
 	defer cancel()
 	watch.Go(func() {
 		wake.Every(ctx, time.Second, func() {
-			if h := r.handoverState(ctx); h.Task != "" {
+			if h := r.failbackState(ctx); h.Task != "" {
 				progress.Report(ctx, h.Task, h.Done, h.Total)
 			}
 		})
@@ -119,12 +119,12 @@ func (r *rollback) requestLead(ctx context.Context, side string) error {
 	return nactor.setLead(ctx, side)
 }
 
-// handoverState returns the zero value if the Nactor node does not report one.
-func (r *rollback) handoverState(ctx context.Context) switchover.Handover {
-	if e, err := r.upgradeStatus(ctx, r.nactor[0]); err == nil && e.Lead != nil && e.Lead.Handover != nil {
-		return *e.Lead.Handover
+// failbackState returns the zero value if the Nactor node does not report one.
+func (r *rollback) failbackState(ctx context.Context) switchover.Failback {
+	if e, err := r.upgradeStatus(ctx, r.nactor[0]); err == nil && e.Lead != nil && e.Lead.Failback != nil {
+		return *e.Lead.Failback
 	}
-	return switchover.Handover{}
+	return switchover.Failback{}
 }
 
 // mayLead reports whether a request to make the Java node lead may have succeeded.

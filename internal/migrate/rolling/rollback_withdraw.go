@@ -71,8 +71,8 @@ func (n *localNode) rescueConfigs(ctx context.Context) (nactorLeads bool) {
 		n.warn(fmt.Errorf("configs that were written to the Java node may be lost; %s names them: %w", n.JavaLog(javahome.TraceFile), err))
 	}
 	var lines []string
-	if e, _ := n.upgradeStatus(ctx, nactor); e.Lead != nil && e.Lead.Handover != nil {
-		lines = e.Lead.Handover.Discarded
+	if e, _ := n.upgradeStatus(ctx, nactor); e.Lead != nil && e.Lead.Failback != nil {
+		lines = e.Lead.Failback.Discarded
 	}
 	for _, key := range late {
 		lines = append(lines, fmt.Sprintf("config %s was written at the Java node during the last copy, which may have missed it", key))

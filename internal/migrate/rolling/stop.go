@@ -113,7 +113,7 @@ func (r *replacement) findJavaToStop() (err error) {
 	return nil
 }
 
-// ensureJavaExits terminates the Java node, or only waits if the handover has already stopped it.
+// ensureJavaExits terminates the Java node, or only waits if retireJava has already stopped it.
 func (r *replacement) ensureJavaExits(ctx context.Context) error {
 	if r.javaStopped {
 		return r.AwaitJavaExit(ctx)
@@ -137,7 +137,7 @@ func (r *replacement) stopPrepared(ctx context.Context) error {
 		{Name: "copy services, configs and users", Run: r.copyAhead},
 		{Name: "stop Java", Run: func(ctx context.Context) (string, error) {
 			r.warn(javahome.BeginStop(r.Home))
-			return r.handOver(ctx)
+			return r.retireJava(ctx)
 		}},
 		{Name: "wait for heartbeats", Run: func(ctx context.Context) (string, error) {
 			result, err := r.awaitHeartbeats(ctx)

@@ -75,7 +75,7 @@ func TestPublish(t *testing.T) {
 	}
 }
 
-// An instance without a heartbeat since a takeover turns late, and the next owner continues its
+// An instance without a heartbeat since a failover turns late, and the next owner continues its
 // timeout. A heartbeat ends that.
 func TestLate(t *testing.T) {
 	step := func(s *State, d time.Duration, cmd naming.Command) *naming.Instance {

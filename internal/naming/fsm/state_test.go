@@ -153,7 +153,7 @@ func TestTimeoutStartsAtCheckSince(t *testing.T) {
 }
 
 // A new owner gives instances a full timeout, or half of one if they are already unhealthy.
-func TestTimeoutAfterTakeover(t *testing.T) {
+func TestTimeoutAfterFailover(t *testing.T) {
 	const moved = time.Hour
 	for healthy, want := range map[bool]time.Duration{true: 30 * time.Second, false: 15 * time.Second} {
 		s, in := New(naming.V2, key), inst("1.1.1.1", true)

@@ -122,7 +122,7 @@ func (c *Coordinator) Committed(now naming.Instant, state State) {
 	}
 	c.committing, c.confirming = false, false
 	c.state, c.committedAt, c.loaded = state, now, true
-	// Every coordinator returns Settled once for a state: after a takeover it cannot know whether
+	// Every coordinator returns Settled once for a state: after a failover it cannot know whether
 	// its predecessor got that far.
 	c.settled = false
 	for _, s := range c.members {

@@ -24,11 +24,11 @@ type Lead struct {
 	Since time.Time `json:"since"`
 	Cause string    `json:"cause"`
 
-	Handover *Handover `json:"handover,omitempty"` // nil unless the node that responds has run one
+	Failback *Failback `json:"handover,omitempty"` // nil unless the node that responds has run one
 }
 
-// Handover is the state of a handover of the lead to the Java nodes.
-type Handover struct {
+// Failback is the state of a failback, which gives the lead back to the Java nodes.
+type Failback struct {
 	Task  string `json:"task,omitempty"` // empty once it has ended
 	Done  int    `json:"done,omitempty"`
 	Total int    `json:"total,omitempty"` // 0 if unknown

@@ -42,10 +42,10 @@ const (
 const (
 	Visible  = time.Second      // from an acknowledgment until every node lists it
 	Relay    = 4 * time.Second  // from the cut of a link until a third node relays
-	Takeover = 8 * time.Second  // from the loss of an owner until a takeover
+	Failover = 8 * time.Second  // from the loss of an owner until a failover
 	Merge    = 10 * time.Second // from a heal until every node has everything
 
-	AfterNodeLoss = naming.ConnectionGrace + Takeover       // until its connections' instances are gone
+	AfterNodeLoss = naming.ConnectionGrace + Failover       // until its connections' instances are gone
 	AfterReset    = naming.ConnectionGrace + 10*time.Second // the same for one that was asked to reconnect
 	AfterOutage   = naming.ConnectionGrace + Visible        // the same once a node is ready after a restart of all
 

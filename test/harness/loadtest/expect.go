@@ -15,16 +15,16 @@ const (
 	ListedAfter = listcheck.Visible
 	// javaListedAfter is the same among Java nodes, which need up to 2 s.
 	javaListedAfter = 4 * time.Second
-	// takeoverDelay is how long after an owner is cut off the new owner may take to replicate its
+	// failoverDelay is how long after an owner is cut off the new owner may take to replicate its
 	// writes. A write is acknowledged once one other node has it.
-	takeoverDelay = 4 * time.Second
+	failoverDelay = 4 * time.Second
 	// Margin is the tolerance before a timeout expires.
 	Margin = listcheck.Margin
 	// unhealthyGrace is how long a new owner keeps an instance that was already unhealthy.
 	unhealthyGrace = naming.DefaultDeleteTimeout / 2
-	// takeoverGrace is what a new owner adds to the timeouts of instances taken over from a dead
+	// failoverGrace is what a new owner adds to the timeouts of instances taken over from a dead
 	// one: the failure detection time plus one heartbeat interval.
-	takeoverGrace = 10 * time.Second
+	failoverGrace = 10 * time.Second
 )
 
 // limit is when a write binds one node; see [listcheck.Client].
@@ -87,7 +87,7 @@ func (h *History) visibleAt(w write, node int) Instant {
 			at = max(at, h.After(fault.To, fault.Settle))
 		}
 		if fault.effective >= begin && fault.From <= h.After(w.ret, ListedAfter) {
-			at = max(at, h.After(fault.effective, takeoverDelay)) // the owner may be on the other side
+			at = max(at, h.After(fault.effective, failoverDelay)) // the owner may be on the other side
 		}
 	}
 	return at
@@ -290,7 +290,7 @@ func (h *History) timeoutStart(lastBeat Instant) Instant {
 		}
 		away := move{a.From, a.From}
 		if a.sudden {
-			away.done += takeoverGrace
+			away.done += failoverGrace
 		}
 		moves = append(moves, away, move{a.To, a.To})
 	}
@@ -310,7 +310,7 @@ func (h *History) expiry(at Instant) Instant {
 	end := at + naming.DefaultDeleteTimeout + listcheck.ExpirySlack
 	for _, a := range h.Downtimes {
 		if a.sudden && a.From >= at && a.From <= end {
-			end += takeoverGrace
+			end += failoverGrace
 		}
 		for _, moved := range []Instant{a.From, a.To} {
 			if moved >= at && moved <= end {
@@ -323,7 +323,7 @@ func (h *History) expiry(at Instant) Instant {
 		if fault.From > end || fault.To < at {
 			continue
 		}
-		end += takeoverGrace // the side without the owner takes over
+		end += failoverGrace // the side without the owner takes over
 		if fault.Paused {
 			end += fault.To - fault.From // a paused node does not count the pause
 		}

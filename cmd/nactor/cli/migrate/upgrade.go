@@ -190,7 +190,7 @@ func printUpgrade(w io.Writer, status admin.UpgradeStatus) error {
 		who := map[string]string{"java": "the Java nodes own the services", "nactor": "the Nactor nodes own the services"}[e.Lead.By]
 		fmt.Fprintf(tw, "lead\t%s\t%s, since %s: %s\n", cli.Sanitize(e.Lead.By), who,
 			e.Lead.Since.Local().Format(time.DateTime), cli.Sanitize(e.Lead.Cause))
-		if h := e.Lead.Handover; h != nil && h.Task != "" {
+		if h := e.Lead.Failback; h != nil && h.Task != "" {
 			fmt.Fprintf(tw, "handover\tto java\t%v\n", progress.Status{Task: cli.Sanitize(h.Task), Done: h.Done, Total: h.Total})
 		}
 	}

@@ -57,23 +57,23 @@ func (s *Server) WriteRecord(
 	return s.API.WriteInstance(ctx, http.MethodPost, key, in)
 }
 
-// The poll interval and timeout of TakeOver. Lists reflect a change only after half a second, so
+// The poll interval and timeout of Reregister. Lists reflect a change only after half a second, so
 // clients never see a deregistration that is undone sooner.
 const (
-	takeoverInterval = 200 * time.Millisecond
-	takeoverTimeout  = time.Minute
+	reregisterInterval = 200 * time.Millisecond
+	reregisterTimeout  = time.Minute
 )
 
-// TakeOver waits for an application to deregister a persistent instance, then immediately registers
-// it again. It gives up after takeoverTimeout, or when stillNeeded returns false. It does nothing
+// Reregister waits for an application to deregister a persistent instance, then immediately registers
+// it again. It gives up after reregisterTimeout, or when stillNeeded returns false. It does nothing
 // on Nacos 2.0 and 2.1, which do not reveal the deregistration soon enough.
-func (s *Server) TakeOver(ctx context.Context, key naming.Key, in *naming.Instance, stillNeeded func() bool) {
+func (s *Server) Reregister(ctx context.Context, key naming.Key, in *naming.Instance, stillNeeded func() bool) {
 	if !s.reportsModTime && !s.OverHTTP {
 		return
 	}
-	t := time.NewTicker(takeoverInterval)
+	t := time.NewTicker(reregisterInterval)
 	defer t.Stop()
-	for deadline := time.Now().Add(takeoverTimeout); time.Now().Before(deadline) && stillNeeded(); {
+	for deadline := time.Now().Add(reregisterTimeout); time.Now().Before(deadline) && stillNeeded(); {
 		exists, err := s.hasRecord(ctx, key, in)
 		if err == nil && !exists && stillNeeded() {
 			_ = s.API.WriteInstance(ctx, http.MethodPost, key, in) // on failure, the next list triggers a regular write

@@ -57,9 +57,9 @@ type Permit int
 
 // The permits.
 const (
-	MayNot      Permit = iota // whatever has happened to the record, a person has done it
-	MayCreate                 // create a marked record
-	MayTakeOver               // also replace the application's record when that is deregistered
+	MayNot        Permit = iota // whatever has happened to the record, a person has done it
+	MayCreate                   // create a marked record
+	MayReregister               // also replace the application's record when that is deregistered
 )
 
 // Records returns the records to create and delete on the remote; updating them is up to the merge.
@@ -81,7 +81,7 @@ func (s *Service) Records(view *naming.View, permit func(*naming.Instance) Permi
 			continue
 		}
 		if r := s.remote[h]; r != nil && !r.retained && (!r.marked || r.Cluster == in.Cluster) {
-			if !r.marked && !s.shared[h] && may == MayTakeOver {
+			if !r.marked && !s.shared[h] && may == MayReregister {
 				s.markShared(h)
 				out = append(out, Record{Instance: in, Shared: true})
 			}

@@ -278,7 +278,7 @@ func (w *simulation) step() {
 		w.commands++
 		w.do(cmd)
 	}
-	for _, r := range w.bridge.Records(w.local.View(), func(*naming.Instance) Permit { return MayTakeOver }) {
+	for _, r := range w.bridge.Records(w.local.View(), func(*naming.Instance) Permit { return MayReregister }) {
 		w.after(latency, func() {
 			existing := w.remote[r.IP][0]
 			switch {

@@ -32,7 +32,7 @@ const (
 	maxDiscarded = 1000
 )
 
-// embeddedFill is the state of the copy to one run of a Java node. It outlasts failed handovers.
+// embeddedFill is the state of the copy to one run of a Java node. It outlasts failed failbacks.
 type embeddedFill struct {
 	node     mixed.Peer
 	lead     uint64 // version of the lead
@@ -79,11 +79,11 @@ func (fb *Failback) peerAt(address string) mixed.Peer {
 func (fb *Failback) MergeEmbedded(ctx context.Context) error {
 	nodes := fb.JavaNodesByUptime()
 	returned := len(nodes) > 0 && fb.peerAt(nodes[0]).UpSince.After(fb.Lead().DecidedAt)
-	closed := errdefs.KindOf(fb.CheckHandover()) == errdefs.KindInvalid
+	closed := errdefs.KindOf(fb.CheckFailback()) == errdefs.KindInvalid
 	if !returned || closed {
 		return nil
 	}
-	defer fb.publish(switchover.Handover{})
+	defer fb.publish(switchover.Failback{})
 	ctx = fb.publishProgress(ctx)
 	if err := fb.withEmbedded(ctx, nodes[0], func(e *embeddedFill) error { return fb.merge(ctx, e) }); err != nil {
 		return errdefs.Unavailable("copy the configs and users to %s: %w", nodes[0], err)
@@ -185,7 +185,7 @@ func (f *filler) whileMerging(ctx context.Context, step func(context.Context) er
 	defer stop()
 	merging.Go(func() {
 		for wake.Sleep(running, mergeInterval) == nil {
-			_ = f.copyEmbedded(ctx) // the next pass of the handover reports it
+			_ = f.copyEmbedded(ctx) // the next pass of the failback reports it
 		}
 	})
 	return step(ctx)
@@ -236,14 +236,14 @@ func (fb *Failback) discard(what string) {
 	fb.discarded.add(what)
 }
 
-// publish sets what the status of the upgrade says about the handover.
-func (fb *Failback) publish(h switchover.Handover) {
+// publish sets what the status of the upgrade says about the failback.
+func (fb *Failback) publish(h switchover.Failback) {
 	h.Discarded = fb.discarded.all()
-	fb.SetHandover(&h)
+	fb.SetFailback(&h)
 }
 
 func (fb *Failback) publishProgress(ctx context.Context) context.Context {
 	return progress.Watch(ctx, func(s progress.Status) {
-		fb.publish(switchover.Handover{Task: s.Task, Done: s.Done, Total: s.Total})
+		fb.publish(switchover.Failback{Task: s.Task, Done: s.Done, Total: s.Total})
 	})
 }

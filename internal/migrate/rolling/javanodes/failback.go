@@ -27,9 +27,9 @@ import (
 // the node is paused, made equal to this cluster, and given the lead.
 
 const (
-	// handoverTimeout is how long a handover may make no progress.
-	handoverTimeout = 2 * time.Minute
-	// requestWait is how long a handover that an operator has requested waits for the next request.
+	// failbackTimeout is how long a failback may make no progress.
+	failbackTimeout = 2 * time.Minute
+	// requestWait is how long a failback that an operator has requested waits for the next request.
 	requestWait = 30 * time.Second
 	// switchesTimeout limits reading or setting the switches of the Java nodes.
 	switchesTimeout = 5 * time.Second
@@ -46,7 +46,7 @@ type FailbackConfig struct {
 	Client *distro.Client
 
 	IsOnlyNactor  func() bool  // whether no other member is a Nactor node
-	CheckHandover func() error // see [mixed.View.CheckHandover]
+	CheckFailback func() error // see [mixed.View.CheckFailback]
 	// SyncStore waits until this node has applied all acknowledged writes.
 	SyncStore func(context.Context) error
 	// SetFrozen blocks or unblocks writes on all nodes.
@@ -60,10 +60,10 @@ type FailbackConfig struct {
 	SharesAccounts bool             // users are copied from the Java nodes while those lead
 }
 
-// Failback runs the handovers that give the lead back to the Java nodes.
+// Failback runs the failbacks that give the lead back to the Java nodes.
 type Failback struct {
 	FailbackConfig
-	requests  chan *handoverRequest
+	requests  chan *failbackRequest
 	restarted wake.Signal // restarted Java nodes should get the lead
 	due       atomic.Bool // restarted Java nodes do not lead yet
 	base      atomic.Pointer[Services]
@@ -75,13 +75,13 @@ type Failback struct {
 
 // NewFailback returns a Failback that does nothing until it is run.
 func NewFailback(cfg FailbackConfig) *Failback {
-	return &Failback{FailbackConfig: cfg, requests: make(chan *handoverRequest), restarted: wake.New(), embeddedLock: semaphore.NewWeighted(1)}
+	return &Failback{FailbackConfig: cfg, requests: make(chan *failbackRequest), restarted: wake.New(), embeddedLock: semaphore.NewWeighted(1)}
 }
 
-// Apply executes what a decision says about the handover. It does not block.
+// Apply executes what a decision says about the failback. It does not block.
 func (fb *Failback) Apply(d mixed.Decision) {
-	fb.due.Store(d.HandoverDue)
-	if d.StartHandover {
+	fb.due.Store(d.FailbackDue)
+	if d.StartFailback {
 		fb.restarted.Send()
 	}
 }
@@ -90,16 +90,16 @@ func (fb *Failback) Apply(d mixed.Decision) {
 // if that is not known.
 func (fb *Failback) SetBase(services *Services) { fb.base.Store(services) }
 
-// handoverRequest is an operator's request to give the lead to the Java nodes.
-type handoverRequest struct {
+// failbackRequest is an operator's request to give the lead to the Java nodes.
+type failbackRequest struct {
 	ctx    context.Context
 	result chan error // of capacity 1
 }
 
 // Request gives the lead to the Java nodes at an operator's request. If ctx ends first, the
-// copying goes on, and the next request completes the handover.
+// copying goes on, and the next request completes the failback.
 func (fb *Failback) Request(ctx context.Context) error {
-	r := &handoverRequest{ctx, make(chan error, 1)}
+	r := &failbackRequest{ctx, make(chan error, 1)}
 	for requests := fb.requests; ; requests = nil {
 		select {
 		case requests <- r:
@@ -111,12 +111,12 @@ func (fb *Failback) Request(ctx context.Context) error {
 	}
 }
 
-// Run runs one handover at a time, until ctx is done: at an operator's request, and to Java
+// Run runs one failback at a time, until ctx is done: at an operator's request, and to Java
 // nodes that have started while Nactor leads, because clients use them whichever side leads.
 func (fb *Failback) Run(ctx context.Context) {
 	lastErr := ""
 	for {
-		var request *handoverRequest
+		var request *failbackRequest
 		var err error
 		select {
 		case request = <-fb.requests:
@@ -167,10 +167,10 @@ func (fb *Failback) checkStartedByHand(ctx context.Context) error {
 
 // giveLeadToJava makes the Java nodes equal to this cluster, and then makes them lead. After an
 // error they stay paused, so that their clients use Nactor nodes. request is nil unless an operator
-// has started the handover.
-func (fb *Failback) giveLeadToJava(ctx context.Context, request *handoverRequest) error {
+// has started the failback.
+func (fb *Failback) giveLeadToJava(ctx context.Context, request *failbackRequest) error {
 	t := &transfer{fb: fb, old: fb.Lead(), request: request, java: &Cluster{Client: fb.Client, Nodes: fb.JavaNodesByUptime()}}
-	err := fb.CheckHandover()
+	err := fb.CheckFailback()
 	switch {
 	case t.old.Java:
 		err = nil
@@ -203,7 +203,7 @@ type transfer struct {
 	fb      *Failback
 	java    *Cluster
 	old     mixed.Lead
-	request *handoverRequest // the latest; nil if no operator has started the transfer
+	request *failbackRequest // the latest; nil if no operator has started the transfer
 	pause   time.Duration    // the longest for which writes have waited
 }
 
@@ -220,8 +220,8 @@ const (
 // run copies everything, then what has changed meanwhile, and holds writes only for the last changes.
 func (t *transfer) run(parent context.Context) error {
 	fb := t.fb
-	defer func() { fb.publish(switchover.Handover{PauseMillis: t.pause.Milliseconds()}) }()
-	fb.publish(switchover.Handover{})
+	defer func() { fb.publish(switchover.Failback{PauseMillis: t.pause.Milliseconds()}) }()
+	fb.publish(switchover.Failback{})
 	ctx, stop := t.watch(fb.publishProgress(parent))
 	defer stop()
 	// The nodes that led until they stopped have their own switches, and configs were read-only since.
@@ -256,7 +256,7 @@ func (t *transfer) run(parent context.Context) error {
 
 // watch returns a context that ends when the copy stalls, or is no longer valid.
 func (t *transfer) watch(parent context.Context) (_ context.Context, stop func()) {
-	ctx, cancelTimeout := progress.WithTimeout(parent, handoverTimeout)
+	ctx, cancelTimeout := progress.WithTimeout(parent, failbackTimeout)
 	ctx, cancel := context.WithCancelCause(ctx)
 	started := time.Now()
 	restarted := func(p mixed.Peer) bool {
@@ -320,7 +320,7 @@ func (t *transfer) finish(parent, ctx context.Context, f *filler) error {
 		err = errTooSlow
 	}
 	if err == nil {
-		err = fb.PutLead(parent, t.old, mixed.HandedOver(t.request != nil))
+		err = fb.PutLead(parent, t.old, mixed.GivenBack(t.request != nil))
 	}
 	if err != nil {
 		unfreezeErr := fb.SetFrozen(context.WithoutCancel(ctx), false)
@@ -337,13 +337,13 @@ func (t *transfer) finish(parent, ctx context.Context, f *filler) error {
 	return nil
 }
 
-// handoverWait is how long a stopping node waits for a handover, which may need its vote.
-const handoverWait = 15 * time.Second
+// failbackWait is how long a stopping node waits for a failback, which may need its vote.
+const failbackWait = 15 * time.Second
 
 // Await waits while Java nodes that have restarted do not lead yet. If they still do not,
 // the last Nactor node resumes them, because no other could.
 func (fb *Failback) Await(ctx context.Context) {
-	wait, cancel := context.WithTimeout(ctx, handoverWait)
+	wait, cancel := context.WithTimeout(ctx, failbackWait)
 	defer cancel()
 	t := time.NewTicker(statePoll)
 	defer t.Stop()

@@ -53,7 +53,7 @@ func (f *filler) copyAll(ctx context.Context) error {
 	if err := f.copyEmbedded(ctx); err != nil { // first: a pause does not cover configs and users
 		return err
 	}
-	if err := fb.CheckHandover(); err != nil {
+	if err := fb.CheckFailback(); err != nil {
 		return err
 	}
 	if err := f.java.CheckWritable(ctx); err != nil {
@@ -100,7 +100,7 @@ func (f *filler) keepUp(ctx context.Context) error {
 	if err := f.renewLease(ctx); err != nil {
 		return err
 	}
-	for last := handoverTimeout; ; {
+	for last := failbackTimeout; ; {
 		start := time.Now()
 		if err := f.copyChanges(ctx); err != nil {
 			return err

@@ -28,7 +28,7 @@ func TestFreezeCoversOnlyChanges(t *testing.T) {
 		registry := namingtest.NewOracle(namingtest.V1)
 		fb := NewFailback(FailbackConfig{
 			Client: t.Client(), Reader: registry, Switches: naming.DefaultSwitches,
-			CheckHandover: func() error { return nil }, SyncStore: func(context.Context) error { return nil },
+			CheckFailback: func() error { return nil }, SyncStore: func(context.Context) error { return nil },
 		})
 		node := fb.Client.Node(java.Address)
 		if err := node.Pause(t.Context(), distro.RejectInstances); err != nil {

@@ -126,7 +126,7 @@ func (g *Guard) introduce(ctx context.Context, peer mixed.Peer, n *guardedNode) 
 	ctx, cancel := context.WithTimeout(ctx, mixed.ProbeTimeout)
 	defer cancel()
 	if g.Lead().Nactor() {
-		// It would acknowledge persistent writes before the handover pauses it, and the handover would erase them.
+		// It would acknowledge persistent writes before the failback pauses it, and the failback would erase them.
 		if s, err := g.Client.Node(peer.Address).Switches(ctx); err != nil || !distro.Paused(s) {
 			return
 		}
@@ -147,7 +147,7 @@ func (g *Guard) refresh(ctx context.Context, peer mixed.Peer, n *guardedNode, li
 	view := distro.Ring(peer.Ring)
 	m := g.Mirror()
 	switch {
-	case !g.Lead().Java: // the handover sends all lists
+	case !g.Lead().Java: // the failback sends all lists
 		n.ring = view
 		return
 	case slices.Equal(view, live) && slices.Equal(view, n.ring), m == nil:

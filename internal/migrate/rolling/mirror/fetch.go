@@ -14,7 +14,7 @@ import (
 )
 
 // watchListings lists the services of Java nodes that do not lead yet, so that a deletion right after
-// the handover is noticed. It runs until ctx is done.
+// the failback is noticed. It runs until ctx is done.
 func (r *Reconciler) watchListings(ctx context.Context) {
 	for {
 		start, nodes, services := time.Now(), r.JavaNodes(), 0

@@ -90,7 +90,7 @@ func (r *Reconciler) CompleteMirror() javanodes.Mirror {
 }
 
 // syncSession mirrors the Java nodes for one version of the [mixed.Lead]. Each change starts a new
-// session, because the old mirror may lack what was sent to the Java nodes during the handover.
+// session, because the old mirror may lack what was sent to the Java nodes during the failback.
 type syncSession struct {
 	*Syncer
 	lead mixed.Lead

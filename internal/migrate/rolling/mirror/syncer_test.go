@@ -186,7 +186,7 @@ func TestLateList(t *testing.T) {
 
 // The new owner of a service has seen no heartbeats. It deletes the instances unless they were sent
 // to it with a fresh heartbeat time.
-func TestHandOver(t *testing.T) {
+func TestFailback(t *testing.T) {
 	for _, protected := range []bool{false, true} {
 		t.Run(fmt.Sprintf("protected=%t", protected), func(t *testing.T) {
 			distrosim.Run(t, func(t *distrosim.T) {

@@ -87,25 +87,25 @@ func (o *Observer) SetLead(ctx context.Context, java bool) error {
 		}
 	case mixed.Merge:
 		return o.failback.MergeEmbedded(ctx)
-	case mixed.HandOver:
+	case mixed.GiveBackLead:
 		return o.failback.Request(ctx)
-	case mixed.TakeOver:
-		return o.takeOver(ctx, lead)
+	case mixed.TakeLead:
+		return o.takeLead(ctx, lead)
 	}
 	return nil
 }
 
-// takeOverTimeout is short because clients are waiting for the change of lead.
-const takeOverTimeout = 3 * time.Second
+// takeLeadTimeout is short because clients are waiting for the change of lead.
+const takeLeadTimeout = 3 * time.Second
 
-// takeOver gives Nactor the lead at an operator's request.
-func (o *Observer) takeOver(ctx context.Context, lead mixed.Lead) error {
-	sync, cancel := context.WithTimeout(ctx, takeOverTimeout)
+// takeLead gives Nactor the lead at an operator's request.
+func (o *Observer) takeLead(ctx context.Context, lead mixed.Lead) error {
+	sync, cancel := context.WithTimeout(ctx, takeLeadTimeout)
 	defer cancel()
 	if err := o.SyncAll(sync, false); err != nil && !errno.Is(err, syscall.ECONNREFUSED) { // continue anyway: the Java nodes may be broken
 		o.Logger.Warn("Nactor takes the lead but may lack the latest writes to the Java nodes", "err", err)
 	}
-	err := o.putLead(ctx, lead, mixed.TakenOver())
+	err := o.putLead(ctx, lead, mixed.TakenAtRequest())
 	if err != nil && o.Lead().Version > lead.Version { // a concurrent decision won, such as "no Java node is left"
 		return o.SetLead(ctx, false)
 	}

@@ -41,11 +41,11 @@ type Node struct {
 }
 
 // NewNode reads from the store which side leads. It completes cfg with what follows from the view
-// and the settings: the state, the member list, the clients, the local data and the handover check.
+// and the settings: the state, the member list, the clients, the local data and the failback check.
 func NewNode(view *mixed.View, sockets network.Network, local *server.Server, cfg Config) (*Node, error) {
 	view.Resolve()
 	s := view.Settings
-	cfg.State, cfg.Members, cfg.CheckHandover = &view.Observed, view.MemberAddresses, view.CheckHandover
+	cfg.State, cfg.Members, cfg.CheckFailback = &view.Observed, view.MemberAddresses, view.CheckFailback
 	cfg.HTTP = &http.Client{Transport: &http.Transport{DialContext: sockets.DialFunc(), MaxIdleConnsPerHost: 8, IdleConnTimeout: time.Minute}}
 	cfg.Client = &distro.Client{
 		HTTP:          cfg.HTTP,

@@ -39,9 +39,9 @@ type Config struct {
 	IsNew func() bool
 	// AnyReady reports whether some Nactor node is ready, and so has all data of the Java nodes.
 	AnyReady func() bool
-	// CheckHandover returns an error if the lead cannot be handed back to Java nodes now. Its kind is
+	// CheckFailback returns an error if the lead cannot be handed back to Java nodes now. Its kind is
 	// [errdefs.KindInvalid] if it never can.
-	CheckHandover func() error
+	CheckFailback func() error
 	// SyncStore waits until this node has applied all acknowledged writes.
 	SyncStore func(context.Context) error
 	// OnLeadChange is called with each new [mixed.Lead]. It must not block.
@@ -94,7 +94,7 @@ func New(cfg Config) (*Observer, error) {
 		Self:           cfg.Self,
 		Client:         cfg.Client,
 		IsOnlyNactor:   func() bool { return len(cfg.Others()) == len(cfg.Members())-1 },
-		CheckHandover:  cfg.CheckHandover,
+		CheckFailback:  cfg.CheckFailback,
 		SyncStore:      cfg.SyncStore,
 		SetFrozen:      o.setFrozen,
 		PutLead:        o.putLead,
@@ -229,7 +229,7 @@ func (o *Observer) decide(ctx context.Context, history mixed.History) mixed.Hist
 		History:           history,
 		RaftLeader:        o.IsLeader(),
 		AnyReady:          o.AnyReady(),
-		DoubleWriteClosed: errdefs.KindOf(o.CheckHandover()) == errdefs.KindInvalid,
+		DoubleWriteClosed: errdefs.KindOf(o.CheckFailback()) == errdefs.KindInvalid,
 	}
 	if !facts.Lead.Decided() && len(o.JavaNodes()) > 0 { // saves all other clusters a read of the store
 		facts.NewCluster = o.IsNew()

@@ -80,7 +80,7 @@ func startObserver(t *distrosim.T, members []string, self string, change func(*C
 		},
 		HasStore: func() bool { return true }, CaughtUp: func() bool { return true },
 		IsLeader: func() bool { return true }, IsNew: func() bool { return true }, AnyReady: func() bool { return true },
-		CheckHandover: func() error { return nil }, SyncStore: func(context.Context) error { return nil }, Switches: naming.DefaultSwitches,
+		CheckFailback: func() error { return nil }, SyncStore: func(context.Context) error { return nil }, Switches: naming.DefaultSwitches,
 		State: &mixed.State{}, OnLeadChange: func(mixed.Lead) {}, Registry: registry, Reader: registry, Owns: func(naming.Key) bool { return true },
 	}
 	if change != nil {
@@ -126,7 +126,7 @@ func lists(r naming.Reader, service string, ips ...string) bool {
 	return slices.Equal(have, ips)
 }
 
-func TestMirrorsJavaAndTakesOver(t *testing.T) {
+func TestMirrorsJavaAndTakesTheLead(t *testing.T) {
 	t.Parallel()
 	distrosim.Run(t, func(t *distrosim.T) {
 		members := t.Addresses(2)
@@ -294,7 +294,7 @@ func TestLastJavaNodeRestartsUnobserved(t *testing.T) {
 }
 
 // Nactor does not take the lead without a complete mirror, whatever happens to the Java nodes.
-func TestNoTakeoverWithIncompleteMirror(t *testing.T) {
+func TestNoLeadWithIncompleteMirror(t *testing.T) {
 	t.Parallel()
 	distrosim.Run(t, func(t *distrosim.T) {
 		members := t.Addresses(2)

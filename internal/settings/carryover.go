@@ -11,9 +11,9 @@ import (
 	"nactor/internal/auth"
 )
 
-// Takeover is what conf/application.properties lacks to give this server the settings of a Java server.
+// Carryover is what conf/application.properties lacks to give this server the settings of a Java server.
 // That file is the one source that every release reads, however it is started.
-type Takeover struct {
+type Carryover struct {
 	Changes  []Change
 	Problems []Problem
 	// Resolved names the variables of Java that this server must not inherit: they would override the file.
@@ -25,7 +25,7 @@ type Takeover struct {
 
 	java    *javaSettings
 	file    map[string]string // without the changes
-	changed *Properties       // caches [Takeover.properties]
+	changed *Properties       // caches [Carryover.properties]
 }
 
 // Change replaces all spellings of a setting in the file.
@@ -41,14 +41,14 @@ type Problem struct {
 	Critical      bool // it decides data, addresses or security
 }
 
-// PlanTakeover resolves the settings of the Java server of a home. lasting has the variables that
+// PlanCarryover resolves the settings of the Java server of a home. lasting has the variables that
 // later starts of this server will get too.
-func PlanTakeover(home string, c JavaCommand, lasting []string) (*Takeover, error) {
+func PlanCarryover(home string, c JavaCommand, lasting []string) (*Carryover, error) {
 	file, err := readProperties((&Properties{home: home}).File(), mainFile)
 	if err != nil {
 		return nil, err
 	}
-	t := &Takeover{java: readJava(home, c, nil), file: file}
+	t := &Carryover{java: readJava(home, c, nil), file: file}
 	for _, key := range carriedKeys() {
 		t.carry(key)
 	}
@@ -94,7 +94,7 @@ func carriedKeys() (names []string) {
 }
 
 // carry adds a change, unless the file already gives a setting the value that it has in Java.
-func (t *Takeover) carry(key string) {
+func (t *Carryover) carry(key string) {
 	items, from := t.java.lookupList(key)
 	if from == jarSource && items[0] == auth.DefaultNacosSecret { // only the operator may decide to accept a public key
 		return
@@ -141,14 +141,14 @@ func (t *Takeover) carry(key string) {
 	}
 }
 
-func (t *Takeover) carryContextPath(path, from string) {
+func (t *Carryover) carryContextPath(path, from string) {
 	if (&reader{p: t.properties()}).contextPath() != path {
 		t.change(Change{keyContextPath, map[string]string{keyContextPath: path}, from})
 	}
 }
 
 // carryDatabases carries a setting that has a value for each database.
-func (t *Takeover) carryDatabases(key string, items []string, from string) {
+func (t *Carryover) carryDatabases(key string, items []string, from string) {
 	r := &reader{p: t.properties()}
 	count := read(r, keyDBNum, integer(1, 16))
 	if count > 1 && len(items) == 1 {
@@ -184,7 +184,7 @@ func sameSetting(key, a, b string) bool {
 	return meaning(a) == meaning(b) || (isSwitch && sameValue(meaning(a), meaning(b)))
 }
 
-func (t *Takeover) change(c Change) {
+func (t *Carryover) change(c Change) {
 	t.Changes = append(slices.DeleteFunc(t.Changes, func(old Change) bool { return old.Key == c.Key }), c)
 	t.changed = nil
 }
@@ -226,7 +226,7 @@ func withChanges(file map[string]string, changes []Change) map[string]string {
 }
 
 // properties returns what a server without variables would read after the changes so far.
-func (t *Takeover) properties() *Properties {
+func (t *Carryover) properties() *Properties {
 	if t.changed == nil {
 		t.changed = &Properties{home: t.java.home, file: normalizeDBKeys(withChanges(t.file, t.Changes)), fileName: mainFile}
 	}
@@ -234,7 +234,7 @@ func (t *Takeover) properties() *Properties {
 }
 
 // dropInvalid unsets the values with which this server would not start.
-func (t *Takeover) dropInvalid() {
+func (t *Carryover) dropInvalid() {
 	_, err := load(Options{Home: t.java.home, Mode: string(Standalone), Storage: string(External), Environ: []string{}, Changes: t.Changes}, ignored{})
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {

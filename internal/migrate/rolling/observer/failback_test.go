@@ -17,8 +17,8 @@ import (
 	"nactor/test/harness/distrotest"
 )
 
-// startBeforeHandover starts an observer that leads, and a Java node as nactor upgrade return does.
-func startBeforeHandover(t *distrosim.T, change func(*Config)) (*Observer, *distrotest.Node) {
+// startBeforeFailback starts an observer that leads, and a Java node as nactor upgrade return does.
+func startBeforeFailback(t *distrosim.T, change func(*Config)) (*Observer, *distrotest.Node) {
 	members := t.Addresses(2)
 	java := t.Start(members[0], members[:1], distrotest.Options{Timing: distrotest.NoExpiry})
 	o, _ := startObserver(t, members, members[1], func(c *Config) {
@@ -50,11 +50,11 @@ func countOnJava(t *distrosim.T, java *distrotest.Node, service string) int {
 	return counts[key(service)]
 }
 
-// If the last changes take too long, writes go on, and the handover tries again.
+// If the last changes take too long, writes go on, and the failback tries again.
 func TestSlowChangesEndTheFreeze(t *testing.T) {
 	t.Parallel()
 	distrosim.Run(t, func(t *distrosim.T) {
-		o, java := startBeforeHandover(t, nil)
+		o, java := startBeforeFailback(t, nil)
 		var first sync.Once
 		o.Store.OnDocument(func(name string, value []byte, _ uint64) {
 			switch {
@@ -74,7 +74,7 @@ func TestSlowChangesEndTheFreeze(t *testing.T) {
 		if err := o.SetLead(ctx, true); err != nil || countOnJava(t, java, "s") != 2 {
 			t.Errorf("the Java node has %d of 2 instances: %v", countOnJava(t, java, "s"), err)
 		}
-		if h := o.Handover(); h.Task != "" || h.PauseMillis < 2000 {
+		if h := o.Failback(); h.Task != "" || h.PauseMillis < 2000 {
 			t.Errorf("the longer pause is not reported: %+v", h)
 		}
 		if err := o.Client.Node(java.Address).CheckServing(t.Context()); err != nil {
@@ -85,10 +85,10 @@ func TestSlowChangesEndTheFreeze(t *testing.T) {
 
 // The copy goes on after its request has ended, but only another request moves the lead. That also
 // repairs what others have written to the Java node meanwhile.
-func TestHandoverOutlivesItsRequest(t *testing.T) {
+func TestFailbackOutlivesItsRequest(t *testing.T) {
 	t.Parallel()
 	distrosim.Run(t, func(t *distrosim.T) {
-		o, java := startBeforeHandover(t, nil)
+		o, java := startBeforeFailback(t, nil)
 		const services = 200
 		for i := range services {
 			registerLocally(t, o, fmt.Sprint("s", i), 80, false)
@@ -101,7 +101,7 @@ func TestHandoverOutlivesItsRequest(t *testing.T) {
 			t.Fatalf("a request that ends early: %v", err)
 		}
 		java.SetQuirks(distrotest.Quirks{})
-		eventually(t, "all services are copied", func() bool { h := o.Handover(); return h != nil && h.Done == services })
+		eventually(t, "all services are copied", func() bool { h := o.Failback(); return h != nil && h.Done == services })
 		if o.Lead().Java {
 			t.Fatal("the lead has moved without a request")
 		}
@@ -115,12 +115,12 @@ func TestHandoverOutlivesItsRequest(t *testing.T) {
 	})
 }
 
-// A handover finishes even if no request lasts as long as the comparison with the Java node.
-func TestHandoverWithShortRequests(t *testing.T) {
+// A failback finishes even if no request lasts as long as the comparison with the Java node.
+func TestFailbackWithShortRequests(t *testing.T) {
 	t.Parallel()
 	distrosim.Run(t, func(t *distrosim.T) {
 		var endRequest atomic.Pointer[context.CancelFunc]
-		o, _ := startBeforeHandover(t, func(c *Config) {
+		o, _ := startBeforeFailback(t, func(c *Config) {
 			c.Client.HTTP = t.Intercept(func(r *http.Request) error {
 				if end := endRequest.Load(); end != nil && strings.HasSuffix(r.URL.Path, "/catalog/services") {
 					(*end)()

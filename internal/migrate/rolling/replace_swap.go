@@ -15,16 +15,16 @@ import (
 
 // The steps of [replacement] that stop the Java node and let Nactor take over.
 
-// takeOver stops Java, and the new server binds its ports immediately. From here on, only nactor
+// swapServers stops Java, and the new server binds its ports immediately. From here on, only nactor
 // upgrade return can undo the replacement.
-func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
+func (r *replacement) swapServers(ctx context.Context) (result string, err error) {
 	if err := r.Exited(); err != nil {
 		return "", err
 	}
 	downtime := watchDowntime(ctx, r.newClient(r.Address(), api.Options{Timeout: time.Second, Token: r.Token}))
 	defer func() { result += fmt.Sprintf("; this node was unavailable for %.1f s", downtime().Seconds()) }()
 	defer func() { r.warn(javahome.WithdrawRestart(r.Home)) }()
-	if result, err = r.handOver(ctx); err != nil {
+	if result, err = r.retireJava(ctx); err != nil {
 		return "", err
 	}
 	if !r.Launched() {
@@ -41,8 +41,8 @@ func (r *replacement) takeOver(ctx context.Context) (result string, err error) {
 	})
 }
 
-// handOver pauses the other Java nodes, stops this one, and gives its services to the others.
-func (r *replacement) handOver(ctx context.Context) (result string, err error) {
+// retireJava pauses the other Java nodes, stops this one, and gives its services to the others.
+func (r *replacement) retireJava(ctx context.Context) (result string, err error) {
 	defer r.logWrites(ctx)()
 	cluster := r.javaCluster()
 	r.warn(cluster.PauseOthers(ctx, r.Self)) // may fail if a Java node has lost its quorum

@@ -42,18 +42,18 @@ func hasKeyPrefix(name string, prefixes []string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(normalizeKey(name), normalizeKey(prefix)) })
 }
 
-func (t *Takeover) report(p Problem) {
+func (t *Carryover) report(p Problem) {
 	if !slices.Contains(t.Problems, p) {
 		t.Problems = append(t.Problems, p)
 	}
 }
 
-func (t *Takeover) reject(key, from, problem string) {
+func (t *Carryover) reject(key, from, problem string) {
 	t.report(Problem{fmt.Sprintf("%s, from %s, %s", key, from, problem), "give Java a value that Nactor accepts, and restart it", isCritical(key)})
 }
 
 // checkUnsupported reports the sources that cannot be read, and the settings that this server lacks.
-func (t *Takeover) checkUnsupported() {
+func (t *Carryover) checkUnsupported() {
 	for _, reason := range t.java.unread {
 		t.report(Problem{"Java may have more settings, but " + reason, "move them to " + mainFile + ", and restart Java", true})
 	}
@@ -79,7 +79,7 @@ func (t *Takeover) checkUnsupported() {
 	}
 }
 
-func (t *Takeover) isUnsupported(s source, name string) bool {
+func (t *Carryover) isUnsupported(s source, name string) bool {
 	g := guardOf(name)
 	switch s.name {
 	case jarSource, DefaultSource:
@@ -107,7 +107,7 @@ var scriptVariables = []string{"FUNCTION_MODE", "MEMBER_LIST", "EMBEDDED_STORAGE
 
 // checkVariables reports the variables that would give a setting another value than it has in Java,
 // which ignores them or prefers a flag.
-func (t *Takeover) checkVariables(lasting environment) {
+func (t *Carryover) checkVariables(lasting environment) {
 	plain := t.properties()
 	names := slices.Concat(carriedKeys(), []string{keyContextPath}, indexedDBNames(keyDBURL), indexedDBNames(keyDBUser), indexedDBNames(keyDBPassword))
 	env := newEnvironment(t.java.command.Env)
@@ -127,7 +127,7 @@ func (t *Takeover) checkVariables(lasting environment) {
 }
 
 // findLost sets t.Lost. It compares expanded values, so a placeholder counts as the setting that it fills.
-func (t *Takeover) findLost(lasting []string) {
+func (t *Carryover) findLost(lasting []string) {
 	unchanged := Properties{home: t.java.home, file: normalizeDBKeys(t.file), fileName: mainFile}
 	restarted := unchanged
 	restarted.env = newEnvironment(lasting)

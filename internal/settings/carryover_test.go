@@ -16,7 +16,7 @@ type installation struct {
 	others                     map[string]string // files
 }
 
-func (in installation) plan(t *testing.T, lasting ...string) *Takeover {
+func (in installation) plan(t *testing.T, lasting ...string) *Carryover {
 	t.Helper()
 	dir := homeWithProperties(t, in.file)
 	for name, text := range in.others {
@@ -25,7 +25,7 @@ func (in installation) plan(t *testing.T, lasting ...string) *Takeover {
 	line := "java -server -Xmx2g -Dnacos.member.list= -Dloader.path=plugins -Dnacos.home=. " + in.flags + " -jar nacos.jar " + in.afterJar +
 		" --spring.config.additional-location=file:conf/ --logging.config=logback.xml --server.max-http-header-size=524288 nacos.nacos"
 	env := strings.Fields("MODE=cluster FUNCTION_MODE=all MEMBER_LIST= EMBEDDED_STORAGE= SERVER=nacos-server " + in.env)
-	plan, err := PlanTakeover(dir, JavaCommand{Args: strings.Fields(line), Env: env, Dir: dir}, lasting)
+	plan, err := PlanCarryover(dir, JavaCommand{Args: strings.Fields(line), Env: env, Dir: dir}, lasting)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func jarWith(name, text string) string {
 	return b.String()
 }
 
-func TestTakeoverResolvesAsNacosDoes(t *testing.T) {
+func TestCarryoverResolvesAsNacosDoes(t *testing.T) {
 	type files = map[string]string
 	const port1, port2, port3 = "server.port=1", "server.port=2", "server.port=3"
 	const json2 = `SPRING_APPLICATION_JSON={"server":{"port":2}}`
@@ -95,7 +95,7 @@ func TestTakeoverResolvesAsNacosDoes(t *testing.T) {
 	}
 }
 
-func TestTakeoverNamesWhatItCannotCarry(t *testing.T) {
+func TestCarryoverNamesWhatItCannotCarry(t *testing.T) {
 	for _, tt := range []struct {
 		installation
 		names    string
@@ -123,7 +123,7 @@ func TestTakeoverNamesWhatItCannotCarry(t *testing.T) {
 }
 
 // Variables override the file in this server, also those that Java ignores.
-func TestTakeoverWithholdsOverridingVariables(t *testing.T) {
+func TestCarryoverWithholdsOverridingVariables(t *testing.T) {
 	if got := (installation{}).plan(t, "SERVER_PORT=2").Problems; len(got) != 1 || !got[0].Critical {
 		t.Errorf("a variable of the operator's shell: got %v, want a critical problem", got)
 	}
@@ -156,7 +156,7 @@ func TestChangesAreReversible(t *testing.T) {
 	}
 }
 
-func TestTakeoverPassesVariablesOfClients(t *testing.T) {
+func TestCarryoverPassesVariablesOfClients(t *testing.T) {
 	for name := range strings.FieldsSeq(`NACOS_SERVER_ADDR NACOS_SERVERADDR NACOS_SERVER_HOST NACOS_SERVER NACOS_USERNAME NACOS_PASSWORD
 		NACOS_NAMESPACE NACOS_AUTH_USERNAME SPRING_CLOUD_NACOS_SERVER_ADDR SPRING_DATASOURCE_URL SPRING_DATASOURCE_PASSWORD
 		SPRING_SECURITY_USER_NAME ADDRESS_SERVER_HOST TLS_ENABLE JASYPT_ENCRYPTOR_PASSWORD DB_USERNAME`) {
@@ -168,7 +168,7 @@ func TestTakeoverPassesVariablesOfClients(t *testing.T) {
 	}
 }
 
-func TestTakeoverKnowsWhatAnUnchangedFileLoses(t *testing.T) {
+func TestCarryoverKnowsWhatAnUnchangedFileLoses(t *testing.T) {
 	const placeholder = keyAuth + "=${AUTH_ON:false}"
 	for _, tt := range []struct {
 		installation
