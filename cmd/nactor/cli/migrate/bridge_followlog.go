@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"nactor/cmd/nactor/cli"
-	"nactor/cmd/nactor/cutover"
+	"nactor/internal/migrate/cutover"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )

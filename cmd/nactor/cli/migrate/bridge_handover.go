@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"nactor/cmd/nactor/cli"
-	"nactor/cmd/nactor/cutover"
 	"nactor/internal/migrate/bridge/nacos"
+	"nactor/internal/migrate/cutover"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/naming"

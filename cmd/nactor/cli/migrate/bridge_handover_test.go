@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"nactor/cmd/nactor/cli"
-	"nactor/cmd/nactor/cutover"
+	"nactor/internal/migrate/cutover"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 )

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
-	"nactor/cmd/nactor/cutover"
 	"nactor/internal/backup"
+	"nactor/internal/migrate/cutover"
 	api "nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/naming"

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"nactor/cmd/nactor/cli"
-	"nactor/cmd/nactor/cutover"
+	"nactor/internal/migrate/cutover"
 	"nactor/internal/naming"
 )
 
