@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"path/filepath"
 	"time"
 
@@ -12,24 +11,10 @@ import (
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
-	"nactor/persistence/database"
 )
 
 // DatabaseCopyDir returns the directory of the local copy of the database.
 func DatabaseCopyDir(cfg *settings.Config) string { return filepath.Join(cfg.DataDir(), "database") }
-
-// CopyDatabase brings the local copy of the database up to date, so that a start reads only changes.
-func CopyDatabase(ctx context.Context, cfg *settings.Config) error {
-	o := databaseOptions(cfg.Database)
-	o.CopyDir = DatabaseCopyDir(cfg)
-	o.Logger = slog.New(slog.DiscardHandler)
-	o.Fatal = func(error) {} // the write returns it too
-	db, err := database.Open(ctx, o)
-	if err != nil {
-		return err
-	}
-	return db.Close()
-}
 
 // adoptCopies follows the restore of the ephemeral instances, and precedes the join, which may discard them.
 func (n *Node) adoptCopies() error {

@@ -1,7 +1,6 @@
 package cutover
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -31,7 +30,7 @@ func (c *command) awaitVotes(ctx context.Context) (string, error) {
 		case do == proceed, do == follow:
 			return "confirmed", nil
 		case do == ask && answer == nil:
-			answer = c.prompt()
+			answer = c.Prompt()
 		case do == wait && why.Error() != shown:
 			shown = why.Error()
 			fmt.Fprintf(c.Out, "\n      %s  ", shown)
@@ -53,17 +52,6 @@ func (c *command) awaitVotes(ctx context.Context) (string, error) {
 			return "", context.Cause(ctx)
 		}
 	}
-}
-
-// prompt delivers a line of input, or "" at its end.
-func (c *command) prompt() <-chan string {
-	fmt.Fprint(c.Out, "\n      All machines are ready. Switch them now? One answer counts for all. [y/N] ")
-	answer := make(chan string, 1)
-	go func() { // a read of the terminal cannot be canceled; it ends with the process
-		line, _ := bufio.NewReader(c.In).ReadString('\n')
-		answer <- line
-	}()
-	return answer
 }
 
 // awaitOutcome returns nil once the switch is decided, or why it is off.
@@ -91,14 +79,15 @@ func (c *command) agree(ctx context.Context, stageOnAll func(context.Context) er
 	}
 	var refusal error
 	c.peers.announce(ctx, func(own *vote, all []vote) {
-		if _, refusal = c.next(all); refusal == nil {
+		_, refusal = c.next(all)
+		if refusal == nil {
 			own.Stance = switched
 		}
 	})
 	if refusal != nil || len(c.peers.members) == 1 {
 		return refusal
 	}
-	// The coordinator goes last. Alone, it would leave the others with a copy that grows old.
+	// If the coordinator switched alone, the others would be left with a copy that grows old. So it goes last.
 	echo, cancelEcho := context.WithTimeout(context.WithoutCancel(ctx), 2*exchangeTimeout)
 	defer cancelEcho()
 	if c.peers.changed.WaitUntil(echo, c.othersDecided) != nil {

@@ -5,14 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 
-	"nactor/cluster/members"
 	"nactor/internal/finding"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
@@ -24,12 +23,20 @@ import (
 // Options are common to [Replace] and [Return].
 type Options struct {
 	*machine.Machine
-	Release  string    // of this binary
-	In       io.Reader // for the confirmation
-	Yes      bool      // the operator has confirmed
-	Firewall bool      // a return keeps clients out until Java is complete
-	// Decided replaces the command's context once the switch is decided. A lost terminal does not end
-	// it, because the other machines go on, and nobody may be there to run the command again.
+	Release  string // of this binary
+	Yes      bool   // the operator has confirmed
+	Firewall bool   // a return keeps clients out until Java is complete
+
+	// Prompt asks the operator to confirm the switch. It delivers a line of input, or "" at the input's end.
+	Prompt func() <-chan string
+
+	// The parts of Nactor's server.
+	Storage Storage
+	Scripts fs.FS // the contents of bin
+	NewLink func(*settings.Config) (Link, error)
+
+	// Decided replaces the command's context once the switch is decided. The other machines then go on,
+	// and nobody may be there to run the command again, so a lost terminal does not end this context.
 	Decided context.Context
 	// Unsupported returns what Java uses and Nactor lacks. It closes the client.
 	Unsupported func(context.Context, *nacosclient.Client, *settings.Properties) []finding.Finding
@@ -207,7 +214,7 @@ func (c *command) vote(ctx context.Context, d direction) error {
 
 // connect begins to exchange votes. If the switch is decided, this machine says so from the start.
 func (c *command) connect(ctx context.Context, d direction, decided bool) error {
-	key, err := members.Key(c.Config)
+	link, err := c.NewLink(c.Config)
 	if err != nil {
 		return err
 	}
@@ -219,7 +226,7 @@ func (c *command) connect(ctx context.Context, d direction, decided bool) error 
 	c.peers = &peers{
 		members:     all,
 		self:        slices.Index(all, c.Config.Self()),
-		key:         key,
+		link:        link,
 		hasSwitched: d.runsTarget,
 		stage:       func(b *batch) error { return c.stage(d, b) },
 	}

@@ -26,6 +26,7 @@ func TestFailedVoteUndoesOnlyIfCertain(t *testing.T) {
 		{do: stepBack, stages: true, wantUndone: true},
 	} {
 		c := &command{}
+		c.NewLink = func(*settings.Config) (Link, error) { return nil, nil } // one machine needs none
 		c.Machine = &machine.Machine{
 			Options: machine.Options{Home: t.TempDir(), Out: io.Discard},
 			Config:  &settings.Config{Mode: settings.Standalone},

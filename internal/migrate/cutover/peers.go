@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/netip"
@@ -17,8 +16,6 @@ import (
 	"syscall"
 	"time"
 
-	"nactor/cluster/gossipport"
-	"nactor/cluster/guard"
 	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
 	"nactor/internal/sys/network"
@@ -37,8 +34,8 @@ type peers struct {
 	members []settings.Peer
 	self    int
 
-	// key is the cluster key, which authenticates the connections.
-	key guard.Key
+	// link authenticates the connections.
+	link Link
 
 	// hasSwitched reports whether the wanted server runs at a member's address.
 	hasSwitched func(context.Context, settings.Peer) bool
@@ -105,7 +102,7 @@ func (p *peers) open(ctx context.Context, bind string, own vote) (stop func(), e
 		DialContext: func(_ context.Context, _, address string) (net.Conn, error) {
 			ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 			defer cancel()
-			return guard.Dial(ctx, address, p.key)
+			return p.link.Dial(ctx, address)
 		},
 	}}
 	routes := http.NewServeMux()
@@ -134,20 +131,20 @@ func (p *peers) open(ctx context.Context, bind string, own vote) (stop func(), e
 	}), nil
 }
 
-// listen takes the port over from a running Nactor node, which can gossip without it.
+// listen takes the port from a running Nactor node, which can gossip without it.
 func (p *peers) listen(ctx context.Context, bind string) (net.Listener, error) {
 	address := net.JoinHostPort(bind, strconv.Itoa(p.port(p.self)))
 	listener, err := network.Of(ctx).Listen(address)
 	if errno.Is(err, syscall.EADDRINUSE) {
 		ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 		defer cancel()
-		_ = gossipport.Release(ctx, p.address(p.self), p.key) // the next attempt tells
+		_ = p.link.Release(ctx, p.address(p.self)) // the next attempt tells
 		listener, err = network.Of(ctx).Listen(address)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return guard.NewListener(listener, p.key, guard.Filter{Logger: slog.New(slog.DiscardHandler)}), nil
+	return p.link.Guard(listener), nil
 }
 
 func (p *peers) others() (indexes []int) {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"nactor/cmd/nactor/homedir"
 	"nactor/internal/migrate/copies"
 	"nactor/internal/sys/files"
 )
@@ -28,7 +27,7 @@ const (
 	exportDir         = "export"
 )
 
-func path(home, name string) string { return filepath.Join(homedir.DataDir(home), "cutover", name) }
+func path(home, name string) string { return filepath.Join(home, "data", "cutover", name) }
 
 // phase is where a home stands. The values are stored in the plan.
 type phase string

@@ -4,13 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
-	"github.com/hashicorp/raft"
-
-	"nactor/bin"
-	"nactor/cmd/nactor/node"
 	"nactor/internal/events"
 	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/copies"
@@ -20,8 +15,6 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/settings"
-	"nactor/persistence/file"
-	"nactor/persistence/voters"
 )
 
 // replacement is one run of nactor upgrade replace.
@@ -59,7 +52,7 @@ func Replace(ctx context.Context, o Options) error {
 	}
 	r.java = r.localClient()
 	defer r.java.Close()
-	r.store = stagedStore{home: r.Home, clustered: r.clustered()}
+	r.store = stagedStore{storage: r.Storage, home: r.Home, clustered: r.clustered()}
 	defer r.store.close()
 	do, err := r.resume(ctx, replaceVerb)
 	if do == stepBack {
@@ -128,16 +121,16 @@ func (r *replacement) findUnsupported(ctx context.Context) []compat.Finding {
 
 // prepare does the slow work. The home still starts Java afterwards.
 func (r *replacement) prepare(ctx context.Context) (string, error) {
-	unstage, err := machine.Stage(r.Home, bin.Scripts)
+	unstage, err := machine.Stage(r.Home, r.Scripts)
 	r.unstage = unstage
 	if err != nil {
 		return "", err
 	}
 	// An earlier copy would go on serving configs that were deleted in bulk since.
-	if err := errors.Join(r.JavaCommand().Save(r.Home), os.RemoveAll(node.DatabaseCopyDir(r.Config))); err != nil {
+	if err := errors.Join(r.JavaCommand().Save(r.Home), r.Storage.RemoveDatabaseCopy(r.Config)); err != nil {
 		return "", err
 	}
-	return "Java serves undisturbed", node.CopyDatabase(ctx, r.Config)
+	return "Java serves undisturbed", r.Storage.CopyDatabase(ctx, r.Config)
 }
 
 func (r *replacement) undo() error {
@@ -149,19 +142,16 @@ func (r *replacement) undo() error {
 	}
 	err := machine.Uninstall(r.Home) // after an earlier run that failed to stop Java
 	r.unstage()
-	return errors.Join(err, r.store.close(), r.plan.record(r.Home, replaceWithdrawn), os.RemoveAll(node.DatabaseCopyDir(r.Config)))
+	return errors.Join(err, r.store.close(), r.plan.record(r.Home, replaceWithdrawn), r.Storage.RemoveDatabaseCopy(r.Config))
 }
 
 func (r *replacement) copy(ctx context.Context) (string, error) {
 	return "from " + r.peers.members[coordinator].String(), r.agree(ctx, func(ctx context.Context) error {
-		p := plan{StoreID: voters.NewID(time.Now())}
+		var p plan
+		p.StoreID, p.Voters = r.Storage.NewCluster(r.peers.members)
 		p.Origin.JavaTokens = r.tokens
 		if r.tokens.OldTokenKey {
 			p.OldKeyDigest = keyDigest(r.Config.Access.JavaSecret)
-		}
-		for _, m := range r.peers.members {
-			address := settings.Peer{Host: m.Host, Port: (&settings.Config{Port: m.Port}).RaftPort()}
-			p.Voters = append(p.Voters, raft.Server{ID: raft.ServerID(file.NewIdentity().Store), Address: raft.ServerAddress(address.String())})
 		}
 		if !r.hasServices() {
 			p.Began = time.Now()
@@ -218,7 +208,7 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 	if err := r.plan.record(r.Home, stoppingJava); err != nil {
 		return "", err
 	}
-	installed, err := machine.Activate(r.Home, bin.Scripts)
+	installed, err := machine.Activate(r.Home, r.Scripts)
 	if pid := r.JavaPID(); err == nil && pid != 0 {
 		r.killedAt = time.Now()
 		err = r.Kill(pid)

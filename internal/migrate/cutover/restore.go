@@ -1,7 +1,6 @@
 package cutover
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -16,16 +15,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"nactor/actors"
 	"nactor/internal/backup"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
-	"nactor/internal/settings"
 	"nactor/internal/sys/files"
 	"nactor/internal/sys/wake"
-	"nactor/persistence/ephemeral"
-	"nactor/persistence/recovery"
 )
 
 // contents is the naming data of a server.
@@ -37,21 +32,22 @@ type contents struct {
 }
 
 // readStores returns what Java had when it was replaced, and what the stopped Nactor server has.
-func readStores(cfg *settings.Config, closed bool) (before, after contents, err error) {
-	export := path(cfg.Home, exportDir)
+func (r *rollback) readStores(closed bool) (before, after contents, err error) {
+	export := path(r.Home, exportDir)
 	if err := errors.Join(os.RemoveAll(export), os.Mkdir(export, 0o700)); err != nil {
 		return before, after, err
 	}
-	if _, err := recovery.Export(cfg.DataDir(), export); err != nil {
+	if err := r.Storage.Export(r.Config, export); err != nil {
 		return before, after, fmt.Errorf("read Nactor's store: %w", err)
 	}
-	before, beforeErr := readStore(path(cfg.Home, storeDir))
-	after, afterErr := readStore(export)
-	var instancesErr error
-	if after.closed = closed; closed {
-		after.ephemeral, instancesErr = decodeInstances(os.ReadFile(path(cfg.Home, lastInstancesFile)))
-	} else { // they only complete the overrides
-		after.ephemeral, _ = decodeInstances(ephemeral.Read(cfg.DataDir(), cfg.Mode == settings.Cluster))
+	var beforeErr, afterErr, instancesErr error
+	before.services, before.switches, beforeErr = r.Storage.Read(path(r.Home, storeDir))
+	after.services, after.switches, afterErr = r.Storage.Read(export)
+	after.closed = closed
+	if closed {
+		after.ephemeral, instancesErr = r.savedInstances()
+	} else if snapshot, err := r.Storage.Snapshot(r.Config); err == nil { // they only complete the overrides
+		after.ephemeral, _ = r.Storage.SnapshotInstances(snapshot)
 	}
 	after.resolveOverrides()
 	return before, after, errors.Join(beforeErr, afterErr, instancesErr)
@@ -59,18 +55,20 @@ func readStores(cfg *settings.Config, closed bool) (before, after contents, err 
 
 // saveInstances keeps the ephemeral instances as they are now, because they time out behind closed ports.
 func (r *rollback) saveInstances() error {
-	snapshot, err := ephemeral.Read(r.Config.DataDir(), r.clustered())
+	snapshot, err := r.Storage.Snapshot(r.Config)
 	if err != nil {
 		return fmt.Errorf("read the ephemeral instances: %w", err)
 	}
 	return files.WriteAtomic(path(r.Home, lastInstancesFile), snapshot, 0o600)
 }
 
-func decodeInstances(snapshot []byte, err error) (map[naming.Key][]*naming.Instance, error) {
+// savedInstances returns what saveInstances has kept.
+func (r *rollback) savedInstances() (map[naming.Key][]*naming.Instance, error) {
+	snapshot, err := os.ReadFile(path(r.Home, lastInstancesFile))
 	if err != nil {
 		return nil, err
 	}
-	return actors.SnapshotInstances(bytes.NewReader(snapshot))
+	return r.Storage.SnapshotInstances(snapshot)
 }
 
 // keptDrains names the drains that Nactor would keep without their instances.
@@ -97,26 +95,6 @@ func (c contents) resolveOverrides() {
 			}
 		}
 	}
-}
-
-func readStore(dir string) (c contents, err error) {
-	store, err := openStore(dir)
-	if err != nil {
-		return c, err
-	}
-	defer func() { err = errors.Join(err, store.Close()) }()
-	switches, err := store.Settings()
-	if err != nil {
-		return c, err
-	}
-	c = contents{services: map[naming.Key]naming.Saved{}, switches: switches.Switches()}
-	for saved, err := range store.Services() {
-		if err != nil {
-			return c, err
-		}
-		c.services[saved.Key] = saved
-	}
-	return c, nil
 }
 
 // javaCluster is the local Java node, which gets the writes, and all that have started.
@@ -204,7 +182,8 @@ func runJobs(ctx context.Context, jobs []*job, total int) {
 	for _, j := range jobs {
 		group.Go(func() error {
 			for ; len(j.requests) > 0; j.requests = j.requests[1:] {
-				if j.err = j.requests[0](ctx); j.err != nil {
+				j.err = j.requests[0](ctx)
+				if j.err != nil {
 					return nil
 				}
 			}

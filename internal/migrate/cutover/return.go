@@ -153,7 +153,7 @@ func (r *rollback) check(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("read the command that starts Java: %w", err)
 	}
 	if r.NactorPID() == 0 { // it may never have started
-		if err := Install(ctx, r.Config); err != nil {
+		if err := Install(ctx, r.Config, r.Storage); err != nil {
 			return "", err
 		}
 	}
@@ -254,7 +254,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	ctx, stop := r.WatchJavaStart(ctx)
 	defer stop()
 	if r.Firewall {
-		r.saved, _ = decodeInstances(os.ReadFile(path(r.Home, lastInstancesFile))) // the next step reports the error
+		r.saved, _ = r.savedInstances() // the next step reports the error
 		probing.Go(func() { r.ports.Probe(ctx, hostPorts(r.saved), false) })
 	}
 	var failure error
@@ -301,7 +301,7 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	}
 	// After a reboot this machine may be open, while others still keep their clients out.
 	guarded := r.closed || (r.hasFile(lastInstancesFile) && len(r.startedMembers()) > 1)
-	before, after, err := readStores(r.Config, guarded)
+	before, after, err := r.readStores(guarded)
 	if kept := after.keptDrains(time.Now()); len(kept) > 0 {
 		fmt.Fprintf(r.Out, "Java cannot keep a drain. These instances come back online if they are stopped for over 60 s: %s\n", someOf(kept))
 	}

@@ -35,7 +35,7 @@ func (r *rollback) isSecond() bool {
 
 // duplicateCopies registers a second set of copies.
 func (r *rollback) duplicateCopies(ctx context.Context) error {
-	before, after, err := readStores(r.Config, true)
+	before, after, err := r.readStores(true)
 	if err != nil {
 		return err
 	}

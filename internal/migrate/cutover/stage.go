@@ -6,41 +6,29 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 
-	"nactor/actors"
-	"nactor/actors/upgrade"
 	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/naming"
-	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
 	"nactor/internal/sys/files"
-	"nactor/persistence/ephemeral"
-	"nactor/persistence/file"
-	"nactor/persistence/recovery"
-	"nactor/persistence/standalone"
-	"nactor/persistence/voters"
 )
 
 // stagedStore builds the data of a new server from batches. The same batches give the same store.
 type stagedStore struct {
+	storage   Storage
 	home      string
 	clustered bool
 
-	store      *standalone.Store
+	store      Store
 	batches    int
 	registered copies.Registered
 	records    map[naming.Key][]naming.Record
 	instances  map[naming.Key][]byte // the entries of the snapshot
-}
-
-func openStore(dir string) (*standalone.Store, error) {
-	return standalone.Open(standalone.Options{Dir: dir, Logger: slog.New(slog.DiscardHandler), Fatal: func(error) {}})
 }
 
 // apply writes a batch to the disk of the member with an index.
@@ -75,7 +63,7 @@ func (s *stagedStore) apply(ctx context.Context, b *batch, member int) error {
 		s.records[next.Key] = records
 		delete(s.instances, next.Key)
 		if len(registrations) > 0 {
-			s.instances[next.Key] = actors.SnapshotEntry(next.Key, registrations)
+			s.instances[next.Key] = s.storage.SnapshotEntry(next.Key, registrations)
 		}
 	}
 	if err := errors.Join(s.commit(outdated), s.commit(current)); err != nil {
@@ -94,35 +82,13 @@ func (s *stagedStore) apply(ctx context.Context, b *batch, member int) error {
 func (s *stagedStore) create(ctx context.Context, first *batch, member int) (err error) {
 	s.records = map[naming.Key][]naming.Record{}
 	s.instances = map[naming.Key][]byte{}
-	dir := path(s.home, storeDir)
-	id := file.NewIdentity()
-	id.Store = string(first.Plan.Voters[member].ID)
-	if err := errors.Join(discard(s.home), file.MakeDir(dir), file.CreateFile(dir, file.DatabaseFile, id, file.Buckets)); err != nil {
+	if err := discard(s.home); err != nil {
 		return err
 	}
-	if s.store, err = openStore(dir); err != nil {
-		return err
-	}
-	switches, err := s.store.Settings()
-	if err != nil {
-		return err
-	}
-	for _, sw := range first.Switches {
-		if err := switches.SetSwitch(ctx, sw.Entry, sw.Value, false); err != nil {
-			return fmt.Errorf("set the switch %s: %w", sw.Entry, err)
-		}
-	}
-	if !s.clustered {
-		return nil
-	}
-	if err := switches.Align(ctx); err != nil {
-		return err
-	}
-	decision := switchover.State{Epoch: 1, Mode: switchover.V2, DecidedAt: first.Plan.Began.UTC(), Cause: "the cluster has replaced a Nacos in 2.0 mode"}
-	if _, err := s.store.PutDocument(ctx, upgrade.Document, 0, decision.Encode()); err != nil {
-		return err
-	}
-	_, err = s.store.PutDocument(ctx, voters.StoreDocument, 0, []byte(first.Plan.StoreID))
+	s.store, err = s.storage.Create(ctx, path(s.home, storeDir), Seed{
+		Self: first.Plan.Voters[member].ID, Switches: first.Switches,
+		Clustered: s.clustered, StoreID: first.Plan.StoreID, Began: first.Plan.Began,
+	})
 	return err
 }
 
@@ -146,24 +112,18 @@ func (s *stagedStore) close() (err error) {
 	return err
 }
 
-// Install gives a starting server the staged data, if a replacement is decided. The server does that,
-// and not the command, because systemd may start it at any moment.
-func Install(ctx context.Context, cfg *settings.Config) error {
+// Install gives a starting server the staged data, if a replacement is decided. Because systemd may start
+// the server at any moment, the server calls this, and not the command.
+func Install(ctx context.Context, cfg *settings.Config, storage Storage) error {
 	p, err := loadPlan(cfg.Home)
 	if err != nil || !p.Phase.awaits(storeInstalled) {
 		return err
 	}
-	clustered := cfg.Mode == settings.Cluster
-	members := p.Voters
-	if !clustered {
-		members = nil
-	}
 	snapshot, err := os.ReadFile(path(cfg.Home, instancesFile))
 	if err == nil {
-		registered, _ := os.ReadFile(path(cfg.Home, registeredFile)) // an earlier release stages none
+		registered, _ := os.ReadFile(path(cfg.Home, registeredFile)) // a copy that 0.7.0 has staged lacks the file
 		err = errors.Join(
-			recovery.Install(cfg.DataDir(), path(cfg.Home, storeDir), members),
-			ephemeral.Install(cfg.DataDir(), clustered, snapshot),
+			storage.Install(cfg, path(cfg.Home, storeDir), p.Voters, snapshot),
 			copies.FirstStart{DataDir: cfg.DataDir()}.Begin(registered),
 			os.RemoveAll(filepath.Join(cfg.DataDir(), settings.GossipFile)), // of an earlier cluster
 		)

@@ -3,6 +3,7 @@
 package migrate
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -182,19 +183,34 @@ func byVersion(
 	ctx context.Context, cmd *cobra.Command, common machine.Options, o cutover.Options,
 	together func(context.Context, cutover.Options) error, nodeByNode func() error,
 ) (err error) {
-	if o.Machine, err = machine.Open(common); err != nil {
+	o.Machine, err = machine.Open(common)
+	if err != nil {
 		return err
 	}
 	if !cutover.Begun(o.Home) && !rolling.RunsLaterNacos(ctx, o.Machine) {
 		return nodeByNode()
 	}
-	o.In = cmd.InOrStdin()
+	o.Prompt = func() <-chan string { return promptSwitch(cmd) }
+	o.Storage = node.CutoverStorage{}
+	o.Scripts = bin.Scripts
+	o.NewLink = node.NewCutoverLink
 	o.Release = api.UserAgent
 	o.Unsupported = checkUnsupported
 	decided, stop := cli.Stoppable(cmd.Context())
 	defer stop()
 	o.Decided = decided
 	return together(ctx, o)
+}
+
+// promptSwitch delivers a line of input, or "" at its end.
+func promptSwitch(cmd *cobra.Command) <-chan string {
+	fmt.Fprint(cmd.OutOrStdout(), "\n      All machines are ready. Switch them now? One answer counts for all. [y/N] ")
+	answer := make(chan string, 1)
+	go func() { // a read of the terminal cannot be canceled; it ends with the process
+		line, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n')
+		answer <- line
+	}()
+	return answer
 }
 
 // checkMachine makes the checks of nactor upgrade replace on a home.
@@ -222,7 +238,8 @@ func runProcedure(
 	o machine.Options,
 	run func(context.Context, machine.Options) error,
 ) (err error) {
-	if o.Client, err = identity.client(); err != nil {
+	o.Client, err = identity.client()
+	if err != nil {
 		return err
 	}
 	o.Out, o.Env = cmd.OutOrStdout(), ReplaceEnv
@@ -300,7 +317,7 @@ func SucceedJava(ctx context.Context, cfg *settings.Config, log func(text string
 	if err := machine.AwaitPorts(ctx, cfg, node.CheckKey, log); err != nil {
 		return err
 	}
-	if err := cutover.Install(ctx, cfg); err != nil || cfg.Mode != settings.Cluster {
+	if err := cutover.Install(ctx, cfg, node.CutoverStorage{}); err != nil || cfg.Mode != settings.Cluster {
 		return err
 	}
 	return rolling.ArchiveStaleStore(ctx, cfg, ReplaceEnv, log)
