@@ -184,3 +184,11 @@ func executeAll(ctx context.Context, registry naming.Registry, sem chan struct{}
 	}
 	return first
 }
+
+// execute executes a command on a local service, with a timeout.
+func execute(ctx context.Context, registry naming.Registry, key naming.Key, cmd naming.Command) error {
+	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
+	defer cancel()
+	_, err := registry.Do(ctx, key, cmd)
+	return err
+}

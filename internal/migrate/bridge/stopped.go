@@ -3,35 +3,34 @@ package bridge
 import (
 	"context"
 
+	"nactor/internal/migrate/copies"
 	"nactor/internal/naming"
-	"nactor/internal/sys/network"
 	"nactor/internal/sys/wake"
 )
 
-// At the end of a takeover, no server learns of an application that stops before it has moved here. Its
-// port shows that: it accepted a connection earlier, and no longer does.
-
 // removeStopped has the leader remove the mirrored instances whose ports have closed, until ctx is done.
+// At the end of a takeover, the remote's lists are frozen, so nothing else shows that an application has stopped.
 func (b *Bridge) removeStopped(ctx context.Context, t *takeover) {
-	ps, sem := network.Ports{}, make(chan struct{}, maxInFlight)
-	awaited := func(in *naming.Instance) bool { return in.Client.IsMirror() && in.Enabled }
+	var ports copies.Ports
+	isAwaited := func(in *naming.Instance) bool { return in.Client.IsMirror() && in.Enabled }
 	for pause := pollInterval; wake.Sleep(ctx, pause) == nil; {
-		addresses := map[string]bool{}
+		var awaited []*naming.Instance
 		if b.cfg.Role() == RoleLeader {
 			for _, in := range b.takenOver() {
-				if awaited(in) {
-					addresses[instancePart(in)] = true
+				if isAwaited(in) {
+					awaited = append(awaited, in)
 				}
 			}
 		}
 		s := b.current()
-		stale := t.frozen.Load() || s == nil || !s.connected() // the remote's lists
-		pause = ps.Probe(ctx, addresses, stale)
+		listsAreStale := t.frozen.Load() || s == nil || !s.connected()
+		var hasStopped func(*naming.Instance) bool
+		hasStopped, pause = ports.Check(ctx, awaited, listsAreStale)
 		for key, in := range b.takenOver() {
-			if !addresses[instancePart(in)] || !ps.Closed(instancePart(in)) || !awaited(in) {
+			if !hasStopped(in) || !isAwaited(in) {
 				continue
 			}
-			if executeAll(ctx, b.cfg.Registry, sem, key, []naming.Command{naming.Unmirror(in)}) == nil { // or in the next round
+			if execute(ctx, b.cfg.Registry, key, naming.Unmirror(in)) == nil { // or in the next round
 				b.cfg.Logger.Info("removed an instance that has stopped before it could move here", "service", key.String(), "instance", instancePart(in))
 			}
 		}

@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/backup"
+	"nactor/internal/migrate/copies"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
@@ -76,7 +77,7 @@ func (c contents) keptDrains(now time.Time) (names []string) {
 	for key, saved := range c.services {
 		for addr, o := range saved.Overrides {
 			if o.KeptAt(now) != 0 {
-				names = append(names, addressOf(key, &naming.Instance{IP: addr.IP, Port: addr.Port}))
+				names = append(names, copies.AddressOf(key, &naming.Instance{IP: addr.IP, Port: addr.Port}))
 			}
 		}
 	}

@@ -12,13 +12,14 @@ import (
 	"sync"
 	"time"
 
+	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/migrate/machine/javahome"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/sys/files"
 	"nactor/internal/sys/firewall"
-	"nactor/internal/sys/network"
 )
 
 // rollback is one run of nactor upgrade return.
@@ -35,10 +36,10 @@ type rollback struct {
 	openedAt time.Time        // when this run removed it
 	copies   *ephemeralCopies // nil unless this run has registered them
 
-	// For the [handover], from the start of Java.
+	// For the [copies.Release], from the start of Java.
 	saved     map[naming.Key][]*naming.Instance
-	ports     network.Ports
-	namingLog *namingLog
+	ports     copies.Ports
+	namingLog javahome.LogTail
 }
 
 // Return brings back the Java node that [Replace] has replaced, together with all other members.
@@ -255,7 +256,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	defer stop()
 	if r.Firewall {
 		r.saved, _ = r.savedInstances() // the next step reports the error
-		probing.Go(func() { r.ports.Probe(ctx, hostPorts(r.saved), false) })
+		probing.Go(func() { r.ports.Record(ctx, r.saved) })
 	}
 	var failure error
 	err = r.Poll(ctx, 250*time.Millisecond, func() error {
@@ -269,7 +270,7 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("%w. If Java starts on no machine, nactor upgrade replace on all starts Nactor again", err)
 	}
 	if r.Firewall {
-		r.namingLog = tailNamingLog(r.JavaLog("naming-server.log"))
+		r.namingLog = javahome.LogEnd(r.JavaLog("naming-server.log"))
 		r.awaitCluster(ctx)
 	}
 	return fmt.Sprintf("process %d is ready", r.JavaPID()), nil

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"nactor/internal/migrate/copies"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/settings"
@@ -39,10 +40,10 @@ func (r *rollback) duplicateCopies(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, copies := expect(before, after)
+	_, needed := expect(before, after)
 	ctx, cancel := context.WithTimeout(ctx, closeTimeout) // the other machines are opening their ports
 	defer cancel()
-	if err := r.startCopies(ctx, copies); err != nil {
+	if err := r.startCopies(ctx, needed); err != nil {
 		return err
 	}
 	r.peers.announce(ctx, func(own *vote, _ []vote) { own.HoldsCopies = true })
@@ -52,9 +53,9 @@ func (r *rollback) duplicateCopies(ctx context.Context) error {
 // awaitClients returns when no machine holds copies.
 func (r *rollback) awaitClients(ctx context.Context) (string, error) {
 	defer r.reportDeregistrations(ctx)()
-	wait, cancel := context.WithTimeout(ctx, maxCopyTime)
+	wait, cancel := context.WithTimeout(ctx, copies.MaxHoldTime)
 	defer cancel()
-	unseen := r.handOver(ctx)
+	unseen := r.releaseCopies(ctx)
 	r.peers.announce(ctx, func(own *vote, _ []vote) { own.HoldsCopies = false })
 	_ = r.peers.changed.WaitUntil(wait, func() bool { // Java serves in any case
 		votes := r.peers.all()
@@ -66,15 +67,16 @@ func (r *rollback) awaitClients(ctx context.Context) (string, error) {
 	return "the copies of their instances have ended", nil
 }
 
-func (r *rollback) handOver(ctx context.Context) (unseen []string) {
+func (r *rollback) releaseCopies(ctx context.Context) (unseen []string) {
 	if r.copies == nil {
 		return nil
 	}
-	h := handover{saved: r.saved, copies: r.copies, deregistrations: r.deregistrations, ports: r.ports}
-	h.registered = func(ctx context.Context) (nacosclient.Registered, error) {
+	r.copies.End(func(_ naming.Key, in *naming.Instance) bool { return isPlaceholder(in) }) // the probe
+	release := copies.Release{Saved: r.saved, Copies: &r.copies.Held, Deregistrations: r.deregistrations, Ports: r.ports}
+	release.Registered = func(ctx context.Context) (nacosclient.Registered, error) {
 		return r.java.SyncAPI(r.version).Registered(ctx, func(id string) bool { return !strings.Contains(id, ownSource.String()) })
 	}
-	return h.run(ctx)
+	return release.Run(ctx)
 }
 
 // endCopies first waits for the clients if a step has failed after the other machines have opened their ports.
@@ -82,8 +84,8 @@ func (r *rollback) endCopies() {
 	if r.copies == nil {
 		return
 	}
-	if len(r.copies.held) > 0 && r.restorer().restored {
-		r.handOver(r.Decided) // without new deregistrations, because the exchange of votes has ended
+	if len(r.copies.Instances) > 0 && r.restorer().restored {
+		r.releaseCopies(r.Decided) // without new deregistrations, because the exchange of votes has ended
 	}
 	r.copies.close()
 }
@@ -108,7 +110,7 @@ func (r *rollback) repairReplicas(ctx context.Context) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, restoreStall)
 	defer cancel()
 	var repaired int
-	err := wake.Retry(ctx, copyInterval, func() error {
+	err := wake.Retry(ctx, compareInterval, func() error {
 		members := map[string]*nacosclient.Client{}
 		for _, m := range r.peers.members {
 			if r.runsJava(ctx, m) { // one that starts later gets the right revisions

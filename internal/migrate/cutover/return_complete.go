@@ -95,6 +95,9 @@ func (r *rollback) addProbe(ctx context.Context, before, after contents, want ma
 	return nil
 }
 
+// compareInterval is the pause between two comparisons of Java's nodes.
+const compareInterval = time.Second
+
 // repairInterval is how long Java may take to list a write before that is repeated.
 const repairInterval = 8 * time.Second
 
@@ -111,7 +114,7 @@ func (r *rollback) complete(ctx context.Context, java javaCluster, before, after
 		return checked, fmt.Errorf("register the ephemeral instances: %w", err)
 	}
 	repaired, best := time.Now(), 0
-	err = wake.Retry(ctx, copyInterval, func() error {
+	err = wake.Retry(ctx, compareInterval, func() error {
 		checked = r.startedMembers()
 		wrong, err := r.compare(ctx, checked, want)
 		if err != nil || len(wrong) == 0 {
@@ -180,8 +183,8 @@ func (r *rollback) repair(java javaCluster, before, after contents, wrong map[na
 	var jobs []*job
 	for key := range wrong {
 		jobs = append(jobs, restoreJob(java, key, before, after))
-		if held := r.copies.held[key]; held != nil {
-			r.copies.publish(key, held)
+		if held := r.copies.Instances[key]; held != nil {
+			r.copies.Keep(key, held)
 		}
 	}
 	// Not in the step's context, because repeated writes are no progress. The next comparison shows a failure.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"nactor/internal/migrate/bridge/nacos"
+	"nactor/internal/migrate/copies"
 	"nactor/internal/naming"
 )
 
@@ -17,8 +18,7 @@ import (
 // Java drops the override of an address a minute after any single registration of it has ended. The end
 // of a batch registration has no such effect, and neither has being overwritten.
 type ephemeralCopies struct {
-	held    map[naming.Key][]*naming.Instance
-	publish func(naming.Key, []*naming.Instance)
+	copies.Held
 	problem func() error // why Java rejects some
 	close   func()
 }
@@ -43,8 +43,8 @@ func publishCopies(ctx context.Context, java *nacos.Server, all map[naming.Key][
 		publisherOf[key] = publishers[len(publishers)-1]
 		room -= len(instances)
 	}
-	c := &ephemeralCopies{held: maps.Clone(all)}
-	c.publish = func(key naming.Key, instances []*naming.Instance) {
+	c := &ephemeralCopies{Instances: maps.Clone(all)}
+	c.Keep = func(key naming.Key, instances []*naming.Instance) {
 		var next []*naming.Instance
 		hasOverrides := slices.ContainsFunc(all[key], func(in *naming.Instance) bool { return in.Registered != nil })
 		for i, in := range all[key] {
@@ -63,8 +63,8 @@ func publishCopies(ctx context.Context, java *nacos.Server, all map[naming.Key][
 		return err
 	}
 	c.close = func() {
-		c.end(func(naming.Key, *naming.Instance) bool { return true })
-		sent, stop := context.WithTimeout(ctx, copyQuietTime)
+		c.End(func(naming.Key, *naming.Instance) bool { return true })
+		sent, stop := context.WithTimeout(ctx, copies.QuietTime)
 		defer stop()
 		for _, p := range publishers {
 			nacos.Flush(sent, p)
@@ -75,7 +75,7 @@ func publishCopies(ctx context.Context, java *nacos.Server, all map[naming.Key][
 		}
 	}
 	for key, instances := range all {
-		c.publish(key, instances)
+		c.Keep(key, instances)
 	}
 	return c
 }
@@ -90,18 +90,4 @@ func withoutOffline(all map[naming.Key][]*naming.Instance) map[naming.Key][]*nam
 		}
 	}
 	return online
-}
-
-// end withdraws some copies.
-func (c *ephemeralCopies) end(ends func(naming.Key, *naming.Instance) bool) {
-	for key, before := range c.held {
-		after := slices.DeleteFunc(slices.Clone(before), func(in *naming.Instance) bool { return ends(key, in) })
-		if len(after) == len(before) {
-			continue
-		}
-		c.publish(key, after)
-		if c.held[key] = after; len(after) == 0 {
-			delete(c.held, key)
-		}
-	}
 }

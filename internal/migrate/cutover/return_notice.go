@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"nactor/internal/auth"
+	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/nacosclient"
 	"nactor/internal/settings"
@@ -55,7 +56,7 @@ func (r *rollback) offlineInstances(ctx context.Context) (names []string, err er
 	for key, list := range lists {
 		for _, in := range list.Instances {
 			if !in.Enabled {
-				names = append(names, addressOf(key, in))
+				names = append(names, copies.AddressOf(key, in))
 			}
 		}
 	}

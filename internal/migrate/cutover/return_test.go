@@ -6,10 +6,13 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"nactor/internal/migrate/copies"
+	"nactor/internal/migrate/machine/javahome"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 )
@@ -100,8 +103,37 @@ func TestKeptDrainsAreNamed(t *testing.T) {
 		},
 	}}}
 	after.resolveOverrides()
-	want := addressOf(shop, online(1)) + ", " + addressOf(shop, online(2))
+	want := copies.AddressOf(shop, online(1)) + ", " + copies.AddressOf(shop, online(2))
 	if got := someOf(after.keptDrains(time.UnixMilli(2))); got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestNamingLog(t *testing.T) {
+	const removal = "2027-01-02 21:35:32,479 INFO Client remove for service " +
+		"Service{namespace='public', group='G', name='shop', ephemeral=%t, revision=5}, %s\n\n"
+	const unknown = "2027-01-02 21:35:33,001 WARN remove instance from non-exist client: 127.0.0.1:80#true\n\n"
+	file := filepath.Join(t.TempDir(), "log")
+	write := func(text string) {
+		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text := fmt.Sprintf(removal, true, "1_10.0.0.9_1") // of an earlier Java
+	write(text)
+	log := javahome.LogEnd(file)
+	text += fmt.Sprintf(removal, false, "10.0.0.1:80#false") + fmt.Sprintf(removal, true, "2_"+ownSource.String()+"_2") +
+		fmt.Sprintf(removal, true, "2_10.0.0.1_23456")
+	write(text[:len(text)-4])
+	if got := readDeregistrations(&log); got != nil {
+		t.Errorf("got %v, want none before a client's line is complete", got)
+	}
+	write(text)
+	if got, want := readDeregistrations(&log), []copies.Deregistration{{Client: "2_10.0.0.1_23456", Service: shop}}; !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	write(unknown + unknown)
+	if got := readDeregistrations(&log); len(got) != 2 || got[0] == got[1] || got[0].Client != "127.0.0.1:80#true" {
+		t.Errorf("after a rotation, got %v, want two requests of one client", got)
 	}
 }

@@ -99,7 +99,7 @@ func (s source) checkComplete(ctx context.Context, listed nacosclient.Lists, lis
 	for member, other := range s.others {
 		listOther, err := other.Lister(ctx)
 		if err == nil {
-			err = awaitSubset(ctx, listOther, list, listed, addressOf)
+			err = awaitSubset(ctx, listOther, list, listed, copies.AddressOf)
 		}
 		if err != nil {
 			return fmt.Errorf("compare with the Java node %s: %w; wait until they agree, or restart the node that is wrong", member, err)
@@ -138,12 +138,8 @@ func awaitSubset(ctx context.Context, theirs, ours lister, listed nacosclient.Li
 // instanceName describes an instance, as far as two nodes must agree on it.
 type instanceName func(naming.Key, *naming.Instance) string
 
-func addressOf(key naming.Key, in *naming.Instance) string {
-	return fmt.Sprintf("%s:%d of %s", in.IP, in.Port, key)
-}
-
 func withState(key naming.Key, in *naming.Instance) string {
-	return fmt.Sprintf("%s with weight=%g and enabled=%t", addressOf(key, in), in.Weight, in.Enabled)
+	return fmt.Sprintf("%s with weight=%g and enabled=%t", copies.AddressOf(key, in), in.Weight, in.Enabled)
 }
 
 func instanceSet(lists nacosclient.Lists, name instanceName) map[string]bool {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"nactor/internal/migrate/copies"
 	"nactor/internal/settings"
 )
 
@@ -52,7 +53,7 @@ type vote struct {
 	// HoldsCopies says that it keeps ephemeral instances registered in Java, and so needs the
 	// Deregistrations that each machine's Java node has logged.
 	HoldsCopies     bool
-	Deregistrations []deregistration
+	Deregistrations []copies.Deregistration
 }
 
 func (v vote) decided() bool { return v.reached(switched) }

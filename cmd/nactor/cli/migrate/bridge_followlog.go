@@ -13,8 +13,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"nactor/cmd/nactor/cli"
-	"nactor/internal/migrate/cutover"
+	"nactor/internal/migrate/copies"
 	"nactor/internal/nacosclient"
+	"nactor/internal/nacosclient/admin"
 	"nactor/internal/naming"
 )
 
@@ -51,7 +52,7 @@ the client's IP address.`,
 			defer cancel()
 			end := time.AfterFunc(followLogTime, cancel)
 			defer end.Stop()
-			log, err := cutover.ListenForLogs("", func() { end.Reset(followLogTime) })
+			log, err := copies.ListenForLogs("", func() { end.Reset(followLogTime) })
 			if err != nil {
 				return err
 			}
@@ -60,8 +61,8 @@ the client's IP address.`,
 			fmt.Fprintln(cmd.OutOrStdout(), log.Target)
 			warn := warner(cmd)
 			warn(unread)
-			here := local.SyncAPI(v1API)
-			cutover.FollowLog(ctx, log.Lines, registered, listed, func(ctx context.Context, key naming.Key, in *naming.Instance) error {
+			here := local.SyncAPI(nacosclient.V1API)
+			copies.FollowLog(ctx, log.Lines, registered, listed, func(ctx context.Context, key naming.Key, in *naming.Instance) error {
 				return here.WriteInstance(ctx, http.MethodDelete, key, in)
 			}, warn)
 			return nil
@@ -79,11 +80,10 @@ func registeredAt(ctx context.Context, addresses []string) (all nacosclient.Regi
 	defer cancel()
 	nodes, closeNodes := clientsOf(addresses)
 	defer closeNodes()
-	members, closeMembers := dialMembers(ctx, nodes)
-	defer closeMembers()
-	state, err := nodes[0].State(ctx)
+	nacos, err := admin.DialNacosNodes(ctx, nodes)
 	if err == nil {
-		all, err = registeredByApplications(ctx, nodes, members, state.Version)
+		defer nacos.Close()
+		all, err = nacos.Registered(ctx)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read Nacos's clients: %w", err)

@@ -24,10 +24,10 @@ const (
 )
 
 // Trace is the trace log from some position on.
-type Trace struct{ logTail }
+type Trace struct{ LogTail }
 
 // TraceEnd returns the trace of the writes from now on.
-func TraceEnd(path string) Trace { return Trace{endOf(path)} }
+func TraceEnd(path string) Trace { return Trace{LogEnd(path)} }
 
 // Written returns the configs that were published or deleted.
 func (t Trace) Written() (keys []configs.Key) {
@@ -70,7 +70,7 @@ func EarlyDeletions(trace string, started time.Time) map[configs.Key]time.Time {
 	}
 	deletions := map[configs.Key]time.Time{}
 	exists := map[configs.Key]bool{}
-	for w := range (Trace{logTail{path: trace}}).writes {
+	for w := range (Trace{LogTail{path: trace}}).writes {
 		if w.millis < started.UnixMilli() {
 			continue
 		}

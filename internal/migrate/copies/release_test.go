@@ -1,26 +1,30 @@
-package cutover
+package copies
 
 import (
 	"context"
-	"fmt"
 	"maps"
-	"net"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"nactor/internal/migrate/copies/copiestest"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
-	"nactor/internal/sys/network"
 )
 
-func copiesOf(all map[naming.Key][]*naming.Instance, ended func(*naming.Instance)) *ephemeralCopies {
-	c := &ephemeralCopies{held: maps.Clone(all)}
-	c.publish = func(key naming.Key, left []*naming.Instance) {
-		for _, in := range c.held[key] {
+var (
+	shop      = copiestest.Shop
+	online    = copiestest.Online
+	connected = copiestest.Connected
+	direct    = copiestest.Direct
+	local     = copiestest.Local
+)
+
+func copiesOf(all map[naming.Key][]*naming.Instance, ended func(*naming.Instance)) *Held {
+	c := &Held{Instances: maps.Clone(all)}
+	c.Keep = func(key naming.Key, left []*naming.Instance) {
+		for _, in := range c.Instances[key] {
 			if !slices.Contains(left, in) {
 				ended(in)
 			}
@@ -28,21 +32,6 @@ func copiesOf(all map[naming.Key][]*naming.Instance, ended func(*naming.Instance
 	}
 	return c
 }
-
-func connected(port int, client string) *naming.Instance {
-	in := online(port)
-	in.Client = &naming.Client{ID: client}
-	return in
-}
-
-// direct returns an instance whose client connects from the instance's address.
-func direct(port int, ip string) *naming.Instance {
-	in := connected(port, fmt.Sprintf("1_%s_%d", ip, port))
-	in.IP = ip
-	return in
-}
-
-func local(port int) *naming.Instance { return direct(port, "127.0.0.1") }
 
 func TestEndOfCopies(t *testing.T) {
 	cart := naming.Key{Namespace: "public", Group: "G", Name: "cart"}
@@ -55,7 +44,7 @@ func TestEndOfCopies(t *testing.T) {
 		shop, cart     []*naming.Instance
 		uncopied       []*naming.Instance     // in shop
 		registers      map[int]registration   // by second
-		deregisters    map[int]deregistration // likewise
+		deregisters    map[int]Deregistration // likewise
 		want           map[int]int            // the second in which the last copy of each port ends
 		wantUnreturned int
 	}{
@@ -72,47 +61,47 @@ func TestEndOfCopies(t *testing.T) {
 		"a new connection deregisters": {
 			shop:        []*naming.Instance{direct(1, "10.0.0.1"), direct(2, "10.0.0.2"), direct(3, "::1")},
 			cart:        []*naming.Instance{direct(4, "10.0.0.1")},
-			deregisters: map[int]deregistration{2: {Client: "2_10.0.0.1_2", Service: shop}, 4: {Client: "2_0:0:0:0:0:0:0:1_2", Service: shop}},
+			deregisters: map[int]Deregistration{2: {Client: "2_10.0.0.1_2", Service: shop}, 4: {Client: "2_0:0:0:0:0:0:0:1_2", Service: shop}},
 			want:        map[int]int{1: 2, 2: timeout, 3: 4, 4: timeout}, wantUnreturned: 2,
 		},
 		"clients of one host, of which the others have to be back": {
 			shop:      []*naming.Instance{local(1), local(2)},
 			registers: map[int]registration{6: {2, "2_127.0.0.1_4"}},
 			// A replica logs it again.
-			deregisters: map[int]deregistration{2: {Client: "2_127.0.0.1_3", Service: shop}, 3: {Client: "2_127.0.0.1_3", Service: shop}},
+			deregisters: map[int]Deregistration{2: {Client: "2_127.0.0.1_3", Service: shop}, 3: {Client: "2_127.0.0.1_3", Service: shop}},
 			want:        map[int]int{1: 6, 2: 7},
 		},
 		"behind a proxy, the request may be anybody's": {
 			shop:        []*naming.Instance{connected(1, "1_10.0.0.1_1")},
-			deregisters: map[int]deregistration{2: {Client: "2_10.9.9.9_2", Service: shop}, 3: {Client: "2_10.0.0.1_2", Service: shop}},
+			deregisters: map[int]Deregistration{2: {Client: "2_10.9.9.9_2", Service: shop}, 3: {Client: "2_10.0.0.1_2", Service: shop}},
 			want:        map[int]int{1: timeout}, wantUnreturned: 1,
 		},
 		"a provider's host is the proxy of another": {
 			shop:        []*naming.Instance{direct(1, "10.0.0.1"), connected(2, "1_10.0.0.1_2")},
-			deregisters: map[int]deregistration{2: {Client: "2_10.0.0.1_3", Service: shop}},
+			deregisters: map[int]Deregistration{2: {Client: "2_10.0.0.1_3", Service: shop}},
 			want:        map[int]int{1: timeout, 2: timeout}, wantUnreturned: 2,
 		},
 		"a client that is back deregisters only its own": {
 			shop:        []*naming.Instance{local(1), local(2)},
 			registers:   map[int]registration{2: {1, "2_127.0.0.1_3"}},
-			deregisters: map[int]deregistration{5: {Client: "2_127.0.0.1_3", Service: shop}},
+			deregisters: map[int]Deregistration{5: {Client: "2_127.0.0.1_3", Service: shop}},
 			want:        map[int]int{1: 3, 2: timeout}, wantUnreturned: 1,
 		},
 		"clients without copies deregister": {
 			shop: []*naming.Instance{local(1)}, uncopied: []*naming.Instance{local(2)},
 			registers:   map[int]registration{2: {3, "2_127.0.0.1_3"}},
-			deregisters: map[int]deregistration{4: {Client: "2_127.0.0.1_3", Service: shop}, 5: {Client: "2_127.0.0.1_4", Service: shop}},
+			deregisters: map[int]Deregistration{4: {Client: "2_127.0.0.1_3", Service: shop}, 5: {Client: "2_127.0.0.1_4", Service: shop}},
 			want:        map[int]int{1: timeout}, wantUnreturned: 1,
 		},
 		"a 1.x client registers one of its services anew": {
 			shop: []*naming.Instance{online(1)}, cart: []*naming.Instance{online(1)},
-			deregisters: map[int]deregistration{2: {Client: "127.0.0.1:1#true", Line: 1}},
+			deregisters: map[int]Deregistration{2: {Client: "127.0.0.1:1#true", Line: 1}},
 			registers:   map[int]registration{3: {1, "127.0.0.1:1#true"}},
 			want:        map[int]int{1: timeout}, wantUnreturned: 1,
 		},
 		"a 1.x client deregisters before its first heartbeat": {
 			shop: []*naming.Instance{online(1), online(2)}, cart: []*naming.Instance{online(2)},
-			deregisters: map[int]deregistration{
+			deregisters: map[int]Deregistration{
 				2: {Client: "127.0.0.1:1#true", Line: 1}, 3: {Client: "127.0.0.1:2#true", Line: 2}, 5: {Client: "127.0.0.1:2#true", Line: 3},
 			},
 			want: map[int]int{1: 2, 2: 5},
@@ -129,8 +118,8 @@ func TestEndOfCopies(t *testing.T) {
 				}
 				saved := maps.Clone(all)
 				saved[shop] = slices.Concat(tt.shop, tt.uncopied)
-				h := handover{saved: saved, copies: copiesOf(all, func(in *naming.Instance) { endedAt[in.Port] = now() })}
-				h.registered = func(context.Context) (nacosclient.Registered, error) {
+				h := Release{Saved: saved, Copies: copiesOf(all, func(in *naming.Instance) { endedAt[in.Port] = now() })}
+				h.Registered = func(context.Context) (nacosclient.Registered, error) {
 					back := map[naming.Addr][]string{}
 					for at, r := range tt.registers {
 						if at <= now() {
@@ -139,7 +128,7 @@ func TestEndOfCopies(t *testing.T) {
 					}
 					return nacosclient.Registered{shop: back}, nil
 				}
-				h.deregistrations = func() (all []deregistration) {
+				h.Deregistrations = func() (all []Deregistration) {
 					for at, d := range tt.deregisters {
 						if at <= now() {
 							all = append(all, d)
@@ -147,57 +136,10 @@ func TestEndOfCopies(t *testing.T) {
 					}
 					return all
 				}
-				if unseen := h.run(withPorts(t.Context(), allOpen)); !maps.Equal(endedAt, tt.want) || len(unseen) != tt.wantUnreturned {
+				if unseen := h.Run(copiestest.WithPorts(t.Context(), func(string) error { return nil })); !maps.Equal(endedAt, tt.want) || len(unseen) != tt.wantUnreturned {
 					t.Errorf("the copies ended at %v, and %v are reported; want %v, and %d", endedAt, unseen, tt.want, tt.wantUnreturned)
 				}
 			})
 		})
-	}
-}
-
-// dialing is a network on which a function gives the outcome of each connection.
-type dialing struct {
-	network.Simulated
-	outcome func(port string) error
-}
-
-func (d dialing) DialContext(_ context.Context, _, address string) (net.Conn, error) {
-	conn, _ := net.Pipe()
-	_, port, _ := net.SplitHostPort(address)
-	return conn, d.outcome(port)
-}
-
-func withPorts(ctx context.Context, outcome func(port string) error) context.Context {
-	return network.With(ctx, network.Network{Simulated: dialing{outcome: outcome}})
-}
-
-func allOpen(string) error { return nil }
-
-func TestNamingLog(t *testing.T) {
-	const removal = "2027-01-02 21:35:32,479 INFO Client remove for service " +
-		"Service{namespace='public', group='G', name='shop', ephemeral=%t, revision=5}, %s\n\n"
-	const unknown = "2027-01-02 21:35:33,001 WARN remove instance from non-exist client: 127.0.0.1:80#true\n\n"
-	file := filepath.Join(t.TempDir(), "log")
-	write := func(text string) {
-		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	text := fmt.Sprintf(removal, true, "1_10.0.0.9_1") // of an earlier Java
-	write(text)
-	log := tailNamingLog(file)
-	text += fmt.Sprintf(removal, false, "10.0.0.1:80#false") + fmt.Sprintf(removal, true, "2_"+ownSource.String()+"_2") +
-		fmt.Sprintf(removal, true, "2_10.0.0.1_23456")
-	write(text[:len(text)-4])
-	if got := log.next(); got != nil {
-		t.Errorf("got %v, want none before a client's line is complete", got)
-	}
-	write(text)
-	if got, want := log.next(), []deregistration{{Client: "2_10.0.0.1_23456", Service: shop}}; !slices.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-	write(unknown + unknown)
-	if got := log.next(); len(got) != 2 || got[0] == got[1] || got[0].Client != "127.0.0.1:80#true" {
-		t.Errorf("after a rotation, got %v, want two requests of one client", got)
 	}
 }

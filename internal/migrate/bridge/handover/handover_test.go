@@ -1,4 +1,4 @@
-package cutover
+package handover
 
 import (
 	"bufio"
@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -15,8 +16,17 @@ import (
 	"testing/synctest"
 	"time"
 
+	"nactor/internal/migrate/copies/copiestest"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
+)
+
+var (
+	shop      = copiestest.Shop
+	online    = copiestest.Online
+	connected = copiestest.Connected
+	direct    = copiestest.Direct
+	local     = copiestest.Local
 )
 
 const (
@@ -45,32 +55,109 @@ type handOverCase struct {
 	wantErr  bool
 }
 
-func (c handOverCase) run(t *testing.T) {
-	var mu sync.Mutex
-	var steps []string
-	var deleted sync.Map
-	phase, began, local := 1, time.Now(), c.before
-	overrides := c.overrides[0]
-	now := func() int { return int(time.Since(began) / time.Second) }
-	record := func(step ...any) {
-		mu.Lock()
-		defer mu.Unlock()
-		steps = append(steps, strings.TrimSpace(fmt.Sprintln(append([]any{phase, fmt.Sprint(now(), "s")}, step...)...)))
-	}
-	write := func(side string) func(context.Context, string, naming.Key, *naming.Instance) error {
-		return func(_ context.Context, method string, _ naming.Key, in *naming.Instance) error {
-			if side == "Nactor" {
-				if now() < c.leaveAt {
-					return nil
-				}
-				if _, repeated := deleted.LoadOrStore(in, true); repeated && in.Client != nil && c.arrived[shop][in.Addr()] == nil {
-					return nil
-				}
-			}
-			record(side, method, in.Port)
-			return nil
+// play is the state of a running script.
+type play struct {
+	script    handOverCase
+	phase     int
+	began     time.Time
+	local     []*naming.Instance
+	overrides map[int]string
+	deleted   sync.Map
+
+	mu    sync.Mutex
+	steps []string
+}
+
+func (p *play) now() int { return int(time.Since(p.began) / time.Second) }
+
+func (p *play) record(step ...any) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.steps = append(p.steps, strings.TrimSpace(fmt.Sprintln(append([]any{p.phase, fmt.Sprint(p.now(), "s")}, step...)...)))
+}
+
+type fakeNactor struct{ *play }
+
+func (n fakeNactor) Instances(context.Context) (map[naming.Key][]*naming.Instance, error) {
+	return map[naming.Key][]*naming.Instance{shop: n.local}, nil
+}
+
+func (n fakeNactor) Overrides(context.Context) (Overrides, error) {
+	all := Overrides{}
+	for port, text := range n.overrides {
+		key := shop
+		if port == foreignPort {
+			key.Name = "another"
 		}
+		all[InstanceKey{key, online(port).Addr(), port != persistentPort}] = text
 	}
+	return all, nil
+}
+
+func (fakeNactor) Overridden(_ context.Context, list []InstanceKey) (all []*naming.Instance, _ error) {
+	for _, o := range list {
+		all = append(all, online(o.Port))
+	}
+	return all, nil
+}
+
+func (n fakeNactor) WriteInstance(_ context.Context, method string, _ naming.Key, in *naming.Instance) error {
+	if n.now() < n.script.leaveAt {
+		return nil
+	}
+	if _, repeated := n.deleted.LoadOrStore(in, true); repeated && in.Client != nil && n.script.arrived[shop][in.Addr()] == nil {
+		return nil
+	}
+	n.record("Nactor", method, in.Port)
+	return nil
+}
+
+func (n fakeNactor) SendAway(context.Context) error {
+	n.overrides = n.script.overrides[1]
+	n.record("away")
+	if n.script.after != nil {
+		n.local = n.script.after
+	}
+	return nil
+}
+
+func (n fakeNactor) Route(context.Context) Route {
+	if n.script.switchAt > 0 && n.now() >= n.script.switchAt {
+		return RouteToJava
+	}
+	return n.script.route
+}
+
+type fakeJava struct{ *play }
+
+func (j fakeJava) Registered(context.Context) (nacosclient.Registered, error) {
+	if j.phase == 1 {
+		return j.script.earlier, nil
+	}
+	if j.now() < j.script.arriveAt {
+		return nil, nil
+	}
+	return j.script.arrived, nil
+}
+
+func (fakeJava) Beat(_ context.Context, _ naming.Key, in *naming.Instance) (bool, error) {
+	return in.Port >= knownToJava, nil
+}
+
+func (j fakeJava) WriteInstance(_ context.Context, method string, _ naming.Key, in *naming.Instance) error {
+	switch {
+	case method != http.MethodPut:
+		j.record("Java", method, in.Port)
+	case in.Port == rejectedPort, in.Port == foreignPort:
+		return errors.New("rejected")
+	default:
+		j.record("override", in.Port)
+	}
+	return nil
+}
+
+func (c handOverCase) run(t *testing.T) {
+	p := &play{script: c, phase: 1, began: time.Now(), local: c.before, overrides: c.overrides[0]}
 	var input io.Reader = strings.NewReader(c.input)
 	if c.hangs {
 		r, w := io.Pipe()
@@ -81,71 +168,24 @@ func (c handOverCase) run(t *testing.T) {
 	for line := range strings.Lines(c.log) {
 		log <- line
 	}
-	left, err := BridgeHandover{
-		Local: func(context.Context) (map[naming.Key][]*naming.Instance, error) {
-			return map[naming.Key][]*naming.Instance{shop: local}, nil
-		},
-		Registered: func(context.Context) (nacosclient.Registered, error) {
-			if phase == 1 {
-				return c.earlier, nil
-			}
-			if now() < c.arriveAt {
-				return nil, nil
-			}
-			return c.arrived, nil
-		},
-		Overrides: func(context.Context) (Overrides, error) {
-			all := Overrides{}
-			for port, text := range overrides {
-				key := shop
-				if port == foreignPort {
-					key.Name = "another"
-				}
-				all[InstanceKey{key, online(port).Addr(), port != persistentPort}] = text
-			}
-			return all, nil
-		},
-		CopyOverrides: func(_ context.Context, list []InstanceKey) error {
-			for _, o := range list {
-				if o.Port == rejectedPort || o.Port == foreignPort {
-					return errors.New("rejected")
-				}
-				record("override", o.Port)
-			}
-			return nil
-		},
-		WriteLocal: write("Nactor"), WriteJava: write("Java"),
-		Beat: func(_ context.Context, _ naming.Key, in *naming.Instance) (bool, error) {
-			return in.Port >= knownToJava, nil
-		},
-		Ready: func() { phase, began = 2, time.Now() },
-		Route: func(context.Context) Route {
-			if c.switchAt > 0 && now() >= c.switchAt {
-				return RouteToJava
-			}
-			return c.route
-		},
-		SendAway: func(context.Context) error {
-			overrides = c.overrides[1]
-			if record("away"); c.after != nil {
-				local = c.after
-			}
-			return nil
-		},
+	left, err := handover{
+		nactor: fakeNactor{p}, java: fakeJava{p},
+		Ready: func() { p.phase, p.began = 2, time.Now() },
 		Warn: func(err error) {
 			if err != nil {
-				record("warning")
+				p.record("warning")
 			}
 		},
 		Input: bufio.NewReader(input), Log: log,
-	}.Run(withPorts(t.Context(), func(port string) error {
-		if phase == 1 && port != "9" {
+	}.run(copiestest.WithPorts(t.Context(), func(port string) error {
+		if p.phase == 1 && port != "9" {
 			return nil
 		}
 		return c.closed[port]
 	}))
-	if slices.Sort(steps); (err != nil) != c.wantErr || left != c.wantLeft || !slices.Equal(steps, c.want) {
-		t.Errorf("got %q with %d left, %v; want %q with %d", steps, left, err, c.want, c.wantLeft)
+	slices.Sort(p.steps)
+	if (err != nil) != c.wantErr || left != c.wantLeft || !slices.Equal(p.steps, c.want) {
+		t.Errorf("got %q with %d left, %v; want %q with %d", p.steps, left, err, c.want, c.wantLeft)
 	}
 }
 

@@ -1,16 +1,18 @@
-package cutover
+package handover
 
 import (
 	"context"
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"nactor/internal/migrate/copies"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
@@ -52,7 +54,7 @@ func (all Overrides) staying(local map[naming.Key][]*naming.Instance, arrived ma
 
 // overrideCopier remembers what the first copy has seen.
 type overrideCopier struct {
-	BridgeHandover
+	handover
 	arrived      map[InstanceKey]bool
 	seen, copied Overrides
 
@@ -90,7 +92,8 @@ func (c *overrideCopier) finish(done []InstanceKey) {
 }
 
 func (c *overrideCopier) first(ctx context.Context, local map[naming.Key][]*naming.Instance) (err error) {
-	if c.seen, err = c.read(ctx); err != nil {
+	c.seen, err = c.read(ctx)
+	if err != nil {
 		return err
 	}
 	c.copied = c.seen.staying(local, c.arrived)
@@ -126,8 +129,8 @@ func (c *overrideCopier) again(ctx context.Context, local map[naming.Key][]*nami
 func (c *overrideCopier) read(ctx context.Context) (all Overrides, err error) {
 	ctx, cancel := context.WithTimeout(ctx, overrideTimeout)
 	defer cancel()
-	err = wake.Retry(ctx, copyInterval, func() (err error) {
-		all, err = c.Overrides(ctx)
+	err = wake.Retry(ctx, retryInterval, func() (err error) {
+		all, err = c.nactor.Overrides(ctx)
 		return err
 	})
 	if err != nil {
@@ -136,20 +139,35 @@ func (c *overrideCopier) read(ctx context.Context) (all Overrides, err error) {
 	return all, nil
 }
 
+// copy gives Java the overrides of some instances of one service. The bridge would take an outdated value for an
+// edit in Nacos, and copy it back, so copy reads the instances just before it writes.
+func (c *overrideCopier) copy(ctx context.Context, list []InstanceKey) error {
+	instances, err := c.nactor.Overridden(ctx, list)
+	if err != nil {
+		return err
+	}
+	for _, in := range instances {
+		if err := c.java.WriteInstance(ctx, http.MethodPut, list[0].Key, in); err != nil {
+			return fmt.Errorf("%s:%d: %w", in.IP, in.Port, err)
+		}
+	}
+	return nil
+}
+
 // write copies overrides in a group, whose error comes from failed.
 func (c *overrideCopier) write(ctx context.Context, all Overrides, group *errgroup.Group, failed func(error) error) {
 	byService := map[naming.Key][]InstanceKey{}
 	for o := range all {
 		byService[o.Key] = append(byService[o.Key], o)
 	}
-	group.SetLimit(parallelWrites)
+	group.SetLimit(copies.ParallelWrites)
 	for key, list := range byService {
 		for chunk := range slices.Chunk(list, overridesPerRead) {
 			group.Go(func() error {
 				ctx, cancel := context.WithTimeout(ctx, overrideTimeout)
 				defer cancel()
 				defer c.finish(chunk)
-				if err := wake.Retry(ctx, copyInterval, func() error { return c.CopyOverrides(ctx, chunk) }); err != nil {
+				if err := wake.Retry(ctx, retryInterval, func() error { return c.copy(ctx, chunk) }); err != nil {
 					return failed(fmt.Errorf("copy the overrides of %s to Nacos: %w", key, err))
 				}
 				return nil

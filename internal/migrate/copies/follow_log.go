@@ -1,79 +1,16 @@
-package cutover
+package copies
 
 import (
-	"bufio"
 	"context"
-	"crypto/rand"
-	"errors"
-	"fmt"
-	"net"
-	"net/http"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 )
-
-// Only Nacos's naming-server.log shows some deregistrations of moving clients. Its nodes send it here
-// themselves, so that it still arrives if the operator's connection ends.
-
-// LogServer receives logs as the bodies of requests.
-type LogServer struct {
-	// Target is ":PORT/PATH". The path is a secret.
-	Target string
-	Lines  <-chan string
-
-	server *http.Server
-	served sync.WaitGroup
-}
-
-// ListenForLogs starts a server on a free port of a host, or of all if that is "". It calls onRequest
-// as each log begins. The caller must close it.
-func ListenForLogs(host string, onRequest func()) (*LogServer, error) {
-	listener, err := net.Listen("tcp", net.JoinHostPort(host, "0"))
-	if err != nil {
-		return nil, fmt.Errorf("listen for Nacos's log: %w", err)
-	}
-	path, lines := "/"+rand.Text(), make(chan string)
-	ctx, stop := context.WithCancel(context.Background())
-	mux := http.NewServeMux()
-	mux.HandleFunc(path, func(_ http.ResponseWriter, r *http.Request) {
-		onRequest()
-		for body := bufio.NewReader(r.Body); ; {
-			line, err := body.ReadSlice('\n')
-			if errors.Is(err, bufio.ErrBufferFull) { // no deregistration is that long
-				continue
-			} else if err != nil {
-				return
-			}
-			select {
-			case lines <- string(line):
-			case <-ctx.Done():
-				return
-			}
-		}
-	})
-	s := &LogServer{
-		Target: fmt.Sprint(":", listener.Addr().(*net.TCPAddr).Port, path), Lines: lines,
-		server: &http.Server{Handler: mux}, // no timeout: curl may send even the header only with the first line
-	}
-	s.served.Go(func() {
-		defer stop()
-		_ = s.server.Serve(listener) // until Close
-	})
-	return s, nil
-}
-
-// Close ends all requests.
-func (s *LogServer) Close() {
-	_ = s.server.Close()
-	s.served.Wait()
-}
 
 var (
 	registrationLine = regexp.MustCompile(strings.Replace(removalLine.String(), "remove", "change", 1))
@@ -93,7 +30,7 @@ const (
 func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosclient.Registered,
 	deregister func(context.Context, naming.Key, *naming.Instance) error, warn func(error),
 ) {
-	writes := &writer{slots: make(chan struct{}, parallelWrites), warn: warn}
+	writes := NewWriter(warn)
 	defer writes.Wait()
 	ticker := time.NewTicker(updateTime / 5)
 	defer ticker.Stop()
@@ -105,7 +42,7 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 		case <-ctx.Done():
 			return
 		case line := <-log:
-			if d, found := parseDeregistration(line, 0); found && !nacosclient.SendsHeartbeats(d.Client) {
+			if d, found := ParseDeregistration(line, 0); found && !nacosclient.SendsHeartbeats(d.Client) {
 				due[registrant{d.Service, d.Client}] = time.Now().Add(updateTime)
 			} else if m := registrationLine.FindStringSubmatch(line); m != nil {
 				r := registrant{naming.Key{Namespace: m[1], Group: m[2], Name: m[3]}, m[4]}
@@ -126,10 +63,10 @@ func FollowLog(ctx context.Context, log <-chan string, registered, listed nacosc
 				gone[r] = true
 				for _, addr := range endedWith(r, gone, closed, registered, listed) {
 					in := &naming.Instance{IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster, Ephemeral: true}
-					writes.start(r.service, in, func() error {
+					writes.Start(r.service, in, func() error {
 						ctx, cancel := context.WithTimeout(ctx, deregisterTimeout)
 						defer cancel()
-						return wake.Retry(ctx, copyInterval, func() error { return deregister(ctx, r.service, in) })
+						return wake.Retry(ctx, pollInterval, func() error { return deregister(ctx, r.service, in) })
 					})
 				}
 			}

@@ -1,4 +1,4 @@
-package migrate
+package admin
 
 import (
 	"fmt"
@@ -6,11 +6,12 @@ import (
 	"net/http/httptest"
 	"testing"
 
-	"nactor/cmd/nactor/cli"
-	"nactor/internal/migrate/cutover"
 	api "nactor/internal/nacosclient"
-	"nactor/internal/nacosclient/admin"
 )
+
+func withoutMemberPorts(nodes ...*Client) *NacosNodes {
+	return &NacosNodes{Version: "2.5.1", nodes: nodes, members: make([]*api.Conn, len(nodes))}
+}
 
 func TestCopiesAreNotTakenForArrivedClients(t *testing.T) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -25,9 +26,9 @@ func TestCopiesAreNotTakenForArrivedClients(t *testing.T) {
 		}
 	}))
 	defer s.Close()
-	node := cli.NewAnonymousClient(s.URL)
+	node := &Client{Client: api.New(s.URL, api.Options{})}
 	defer node.Close()
-	got, err := registeredByApplications(t.Context(), []*admin.Client{node}, []*api.Conn{nil}, "2.5.1")
+	got, err := withoutMemberPorts(node).Registered(t.Context())
 	if err != nil || got.Count() != 2 {
 		t.Fatalf("got %v, %v; want the two applications", got, err)
 	}
@@ -41,7 +42,7 @@ func TestCopiesAreNotTakenForArrivedClients(t *testing.T) {
 }
 
 func TestClientArrivesOnceAllNodesHaveIt(t *testing.T) {
-	var nodes []*admin.Client
+	var nodes []*Client
 	for _, clients := range []string{`["127.0.0.1:1#true", "127.0.0.1:2#true"]`, `["127.0.0.1:1#true"]`, ""} {
 		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch id := r.FormValue("clientId"); {
@@ -54,41 +55,11 @@ func TestClientArrivesOnceAllNodesHaveIt(t *testing.T) {
 			}
 		}))
 		t.Cleanup(s.Close)
-		node := cli.NewAnonymousClient(s.URL)
+		node := &Client{Client: api.New(s.URL, api.Options{})}
 		t.Cleanup(node.Close)
 		nodes = append(nodes, node)
 	}
-	if got, err := registeredByApplications(t.Context(), nodes, make([]*api.Conn, len(nodes)), "2.5.1"); err != nil || got.Count() != 1 {
+	if got, err := withoutMemberPorts(nodes...).Registered(t.Context()); err != nil || got.Count() != 1 {
 		t.Errorf("got %v, %v; want the one that both working nodes have", got, err)
-	}
-}
-
-func TestRouteOfLoadBalancer(t *testing.T) {
-	cluster := func(member string) string {
-		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			if member == "" {
-				w.WriteHeader(http.StatusForbidden)
-			}
-			fmt.Fprintf(w, `{"code":200,"data":[{"address":%q,"state":"UP"}]}`, member)
-		}))
-		t.Cleanup(s.Close)
-		return s.Listener.Addr().String()
-	}
-	nactor, java, refusing := cluster("nactor-0:8848"), cluster("nacos-0:8848"), cluster("")
-	local := cli.NewAnonymousClient(nactor)
-	defer local.Close()
-	for name, c := range map[string]struct {
-		addresses []string
-		want      cutover.Route
-	}{
-		"before":       {[]string{nactor, nactor}, cutover.RouteToNactor},
-		"after":        {[]string{java, java}, cutover.RouteToJava},
-		"split":        {[]string{nactor, java}, cutover.RouteUnknown},
-		"an error":     {[]string{java, refusing}, cutover.RouteUnknown},
-		"no addresses": {nil, cutover.RouteUnknown},
-	} {
-		if got := routeOf(t.Context(), local, c.addresses); got != c.want {
-			t.Errorf("%s: got route %d, want %d", name, got, c.want)
-		}
 	}
 }
