@@ -32,7 +32,7 @@ func (n *Node) adoptCopies() error {
 	cfg := n.copiesConfig()
 	cfg.Origin = origin
 	cfg.Registered, cfg.FirstStart = first.Read()
-	n.adopter = copies.NewAdopter(cfg)
+	n.adopter = copies.NewCutoverAdopter(cfg)
 	n.background(n.adopter.Run)
 	if cfg.FirstStart {
 		n.background(func(ctx context.Context) { n.endFirstStart(ctx, first) })

@@ -90,7 +90,7 @@ type parts struct {
 	push      *push.Push
 	clients   *connections.Clients
 	adopter   *copies.Adopter // nil unless Nacos 2.x was just replaced
-	takeover  *copies.Takeover
+	takeover  *copies.Adopter // of the bridge
 	driver    *driver.Host      // of the rollouts
 	webhooks  *webhook.Notifier // nil if none are configured
 	admission *admission.Controller

@@ -77,7 +77,7 @@ func (n *Node) buildMigration(context.Context) (err error) {
 		UDPSubscribers: n.services.Querier.MayHaveUDPSubscribers,
 		Push:           n.pushTo,
 	})
-	n.takeover = copies.NewTakeover(n.copiesConfig(), n.bridge)
+	n.takeover = copies.NewBridgeAdopter(n.copiesConfig(), n.bridge)
 	n.views.Watch(n.bridge.Changed)
 	n.store.OnDocument(n.bridge.DocumentChanged)
 	if !n.clustered {

@@ -3,27 +3,21 @@ package copies
 import (
 	"context"
 	"log/slog"
-	"slices"
 	"sync"
-	"sync/atomic"
-	"time"
 
 	"nactor/internal/events"
 	"nactor/internal/naming"
-	"nactor/internal/sys/wake"
 )
 
-// Adopter hands the copies over to their clients. Nacos does not show which values an operator has
-// set, so those in which a copy differs from its client's first registration become a [naming.Guess].
-// A nil Adopter does nothing.
+// Adopter gives copies to their clients, as those arrive at a Nactor node. Nacos does not show which values an
+// operator has set, so those in which a copy differs from its client's first registration become a
+// [naming.Guess]. A nil Adopter does nothing.
 type Adopter struct {
-	cfg     Config
-	copied  atomic.Pointer[map[naming.Key]*naming.View] // as the node started; nil once the window is over
-	adopted sync.Map                                    // of target
-	used    wake.Signal
+	source  source
+	arrived sync.Map // of target; the value is the ID of the migration in which its client has arrived
 }
 
-// Config configures an [Adopter] or a [Takeover]. Only the former uses Origin, FirstStart and Registered.
+// Config configures an [Adopter]. Only a cutover uses Origin, FirstStart and Registered.
 type Config struct {
 	Logger     *slog.Logger
 	Record     func(events.Event)
@@ -41,103 +35,68 @@ type target struct {
 	naming.Addr
 }
 
-const (
-	// maxAge is the age of a cutover from which a starting node takes no instance for a copy.
-	maxAge = 10 * time.Minute
-	// window is how long clients take to come back, from the first of them.
-	window = 2 * naming.ConnectionGrace
-)
+// source is where an [Adopter]'s copies come from: a cutover (source_cutover.go), or a bridge with
+// --take-over (source_bridge.go).
+type source interface {
+	// migration returns the ID of the migration that may have copies in a service, or "". It does not block.
+	migration(naming.Key) string
+	// arrive keeps the operator's edits of the copies at an address. If it fails, so does the registration.
+	// endCopies is to follow the registration; it is nil if the registration does not count as an arrival.
+	arrive(context.Context, arrival) (endCopies func(), err error)
+	// beat executes a heartbeat, which may be the first sign of a 1.x client.
+	beat(context.Context, registry, naming.Key, naming.Beat) (naming.Result, error)
+	// deregistered follows a client's deregistration of an ephemeral instance.
+	deregistered(context.Context, target)
+	// earlier returns what a redo may still send for the addresses of some instances; see [redoGuard].
+	earlier(naming.Key, []*naming.Instance) []*naming.Instance
+	// awaitEnd returns once no client can arrive any more.
+	awaitEnd(context.Context)
+}
 
-// NewAdopter returns nil unless the cutover is recent. Call it before the node serves.
-func NewAdopter(cfg Config) *Adopter {
-	if time.Since(cfg.Origin.At) > maxAge {
-		return nil
-	}
-	copied := map[naming.Key]*naming.View{}
-	for key := range cfg.Reader.Services("") {
-		copied[key] = cfg.Reader.View(key)
-	}
-	a := &Adopter{cfg: cfg, used: wake.New()}
-	a.copied.Store(&copied)
-	return a
+// arrival is a registration at one address.
+type arrival struct {
+	target
+	registered []*naming.Instance
+	ephemeral  bool
+	first      bool // no client has arrived at this address and node during this migration
 }
 
 // Run returns when the adoption has ended.
 func (a *Adopter) Run(ctx context.Context) {
-	if a == nil {
-		return
+	if a != nil {
+		a.source.awaitEnd(ctx)
+		a.arrived.Clear()
 	}
-	select {
-	case <-a.used:
-		_ = wake.Sleep(ctx, window)
-	case <-time.After(maxAge):
-	case <-ctx.Done():
-	}
-	a.copied.Store(nil)
-	a.adopted.Clear()
 }
 
-// find returns the copies that are listed at an address, and those that the node started with.
-func (a *Adopter) find(t target, ephemeral bool) (listed, original []*naming.Instance) {
-	copied := a.copied.Load()
-	if copied == nil {
-		return nil, nil
-	}
-	a.used.Send()
-	original = copiesAt((*copied)[t.Key], t.Addr, ephemeral)
-	if _, adopted := a.adopted.Load(t); adopted || len(original) == 0 {
-		return nil, nil
-	}
-	return copiesAt(a.cfg.Reader.View(t.Key), t.Addr, ephemeral), original
-}
-
-// copiesAt returns the instances at an address that may be copies.
-func copiesAt(v *naming.View, addr naming.Addr, ephemeral bool) (found []*naming.Instance) {
-	if v == nil {
-		return nil
-	}
-	for _, in := range naming.AtHost(v.All(), addr.IP, addr.Port) {
-		if in.MayBeCopy() && in.Cluster == addr.Cluster && in.Ephemeral == ephemeral {
-			found = append(found, in)
-		}
-	}
-	return found
+func (a *Adopter) hasArrived(t target, migration string) bool {
+	during, _ := a.arrived.Load(t)
+	return during == migration
 }
 
 // adopt calls register so that the listed values do not change in between.
 func (a *Adopter) adopt(ctx context.Context, key naming.Key, instances []*naming.Instance, ephemeral bool, register func() error) error {
-	if a.copied.Load() == nil {
+	migration := a.source.migration(key)
+	if migration == "" {
 		return register()
 	}
-	selfDisabled := map[target]bool{}
+	ends := map[target]func(){}
 	for addr, registered := range byAddr(instances) {
 		t := target{key, addr}
-		listed, original := a.find(t, ephemeral)
-		if len(listed) == 0 {
-			continue
+		endCopies, err := a.source.arrive(ctx, arrival{t, registered, ephemeral, !a.hasArrived(t, migration)})
+		if err != nil {
+			return err
 		}
-		if a.cfg.FirstStart {
-			a.logFailure(t, a.cfg.guess(ctx, t, slices.Concat(original, listed), registered, a.cfg.Registered.at(t)))
+		if endCopies != nil {
+			ends[t] = endCopies
 		}
-		selfDisabled[t] = offline(original) && offline(registered)
 	}
 	if err := register(); err != nil {
 		return err
 	}
-	for t, reset := range selfDisabled {
-		a.adopted.Store(t, true)
-		if reset {
-			_, err := a.cfg.Registry.Do(ctx, t.Key, naming.Reset{Addr: t.Addr, OfflineOnly: true})
-			a.logFailure(t, err)
-		}
+	for t, endCopies := range ends {
+		a.arrived.Store(t, migration)
+		endCopies()
 	}
 	return nil
-}
-
-// logFailure lets a registration go on: an instance with another weight is better than none.
-func (a *Adopter) logFailure(t target, err error) {
-	if err != nil {
-		a.cfg.Logger.Warn("cannot carry over the operator's edits of an instance from Nacos; check its values",
-			"service", t.Key, "ip", t.IP, "port", t.Port, "err", err)
-	}
 }

@@ -94,7 +94,7 @@ func adopterKnowing(own Registered, listed ...*naming.Instance) (*Adopter, *reco
 		saved.Instances = append(saved.Instances, r.Publication.Instances...)
 	}
 	r := &recorder{view: saved.View(naming.V2)}
-	return NewAdopter(Config{
+	return NewCutoverAdopter(Config{
 		Logger: slog.New(slog.DiscardHandler), Record: func(e events.Event) { r.guessed = append(r.guessed, e.Changed...) },
 		Registry: r, Reader: r, Origin: Origin{At: time.Now()}, FirstStart: true, Registered: own, AwaitPeers: r.awaitPeers,
 	}), r
@@ -218,7 +218,7 @@ func TestAdoptionEnds(t *testing.T) {
 func TestOnlyTheFirstStartGuesses(t *testing.T) {
 	for first, want := range map[bool][]string{true: {"metadata.a", "weight"}, false: nil} {
 		a, r := adopterOf(instance(5, "a", "1", "b", "1"))
-		a.cfg.FirstStart = first
+		a.source.(*cutoverSource).cfg.FirstStart = first
 		a.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1, "b", "1")})
 		if !slices.Equal(r.guessed, want) {
 			t.Errorf("first start %t: guessed %q, want %q", first, r.guessed, want)

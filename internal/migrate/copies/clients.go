@@ -2,12 +2,13 @@ package copies
 
 import (
 	"context"
+	"errors"
 
 	"nactor/internal/naming"
 )
 
-// HTTP wraps the registry of the HTTP API. It leaves persistent registrations alone: no SDK repeats
-// them over HTTP, so their values are deliberate.
+// HTTP wraps the registry of the HTTP API. No SDK repeats a persistent registration over HTTP, so the
+// values of such a registration are deliberate, and it is left alone.
 func (a *Adopter) HTTP(next naming.Registry) naming.Registry { return a.wrap(next, true) }
 
 // GRPC wraps the registry of the gRPC API, which has the persistent registrations.
@@ -26,24 +27,34 @@ type registry struct {
 	ephemeral bool // the kind of instance that it adopts
 }
 
-func (r registry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (result naming.Result, err error) {
+func (r registry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
+	source := r.adopter.source
+	if source.migration(key) == "" {
+		return r.next.Do(ctx, key, cmd)
+	}
 	switch c := cmd.(type) {
 	case naming.Register:
-		if c.Instance.Ephemeral == r.ephemeral {
-			err = r.adopter.adopt(ctx, key, []*naming.Instance{c.Instance}, r.ephemeral, func() (err error) {
-				result, err = r.next.Do(ctx, key, cmd)
-				return err
-			})
-			return result, err
-		}
+		return r.register(ctx, key, cmd, c.Instance)
 	case naming.Beat:
-		if listed, _ := r.adopter.find(target{key, c.Addr}, true); len(listed) > 0 && listed[0].Published() {
-			// From now on heartbeats keep the copy. This one is reported as unknown, so that an SDK registers.
-			_, err = r.next.Do(ctx, key, naming.Register{Instance: withHeartbeats(listed[0].Base())})
-			return naming.Result{}, err
+		return source.beat(ctx, r, key, c)
+	case naming.Deregister:
+		if c.Ephemeral {
+			defer source.deregistered(ctx, target{key, c.Addr})
 		}
 	}
 	return r.next.Do(ctx, key, cmd)
+}
+
+// register executes a command that registers an instance, which may be nil.
+func (r registry) register(ctx context.Context, key naming.Key, cmd naming.Command, in *naming.Instance) (result naming.Result, err error) {
+	if in == nil || in.Ephemeral != r.ephemeral {
+		return r.next.Do(ctx, key, cmd)
+	}
+	err = r.adopter.adopt(ctx, key, []*naming.Instance{in}, r.ephemeral, func() (err error) {
+		result, err = r.next.Do(ctx, key, cmd)
+		return err
+	})
+	return result, err
 }
 
 func withHeartbeats(in *naming.Instance) *naming.Instance {
@@ -67,14 +78,47 @@ type connections struct {
 }
 
 func (c connections) Connect(info naming.ConnectionInfo) naming.Connection {
-	return connection{c.next.Connect(info), c.adopter}
+	conn := connection{Connection: c.next.Connect(info), adopter: c.adopter}
+	if info.StaleRedo {
+		conn.redo = newRedoGuard(info.Reset)
+	}
+	return conn
 }
 
 type connection struct {
 	naming.Connection
 	adopter *Adopter
+	redo    *redoGuard // may be nil
 }
 
+var errStaleRedo = errors.New("stale redo")
+
 func (c connection) Publish(ctx context.Context, key naming.Key, instances []*naming.Instance) error {
-	return c.adopter.adopt(ctx, key, instances, true, func() error { return c.Connection.Publish(ctx, key, instances) })
+	err := c.adopter.adopt(ctx, key, instances, true, func() error {
+		// A change can overtake a redo that waits for its overrides, so the guard decides only after that wait.
+		if !c.redo.admit(key, instances, func() []*naming.Instance { return c.adopter.source.earlier(key, instances) }) {
+			return errStaleRedo
+		}
+		return c.Connection.Publish(ctx, key, instances)
+	})
+	if errors.Is(err, errStaleRedo) {
+		return nil
+	}
+	if err != nil {
+		c.redo.forget(key)
+	}
+	return err
+}
+
+func (c connection) Subscribe(key naming.Key, clusters string) {
+	c.redo.postpone()
+	c.Connection.Subscribe(key, clusters)
+}
+
+func (c connection) Withdraw(ctx context.Context, key naming.Key, named *naming.Addr) error {
+	c.redo.forget(key)
+	if named != nil && c.adopter.source.migration(key) != "" {
+		defer c.adopter.source.deregistered(ctx, target{key, *named})
+	}
+	return c.Connection.Withdraw(ctx, key, named)
 }

@@ -1,8 +1,3 @@
-// Package copies handles the instances that a cutover or a bridge's takeover has copied from a Nacos
-// 2.x or 3.x, until their clients register again.
-//
-// A cutover's ephemeral copy is the publication of a lost connection, as after a restart of all nodes: it ends
-// when its address registers, or after [naming.ConnectionGrace].
 package copies
 
 import (

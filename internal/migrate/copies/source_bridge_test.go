@@ -27,7 +27,7 @@ func (b *fakeBridge) Claimed(naming.Key, *naming.Instance) bool { return b.claim
 func (b *fakeBridge) Registered(naming.Key, *naming.Instance) []*naming.Instance { return b.own }
 
 // takeoverOf returns the takeover of a node that lists the instances. Ephemeral ones are mirrored.
-func takeoverOf(bridge *fakeBridge, listed ...*naming.Instance) (*Takeover, *recorder) {
+func takeoverOf(bridge *fakeBridge, listed ...*naming.Instance) (*Adopter, *recorder) {
 	r := &recorder{view: &naming.View{}}
 	for i, in := range listed {
 		if in = new(*in); in.Ephemeral {
@@ -39,7 +39,7 @@ func takeoverOf(bridge *fakeBridge, listed ...*naming.Instance) (*Takeover, *rec
 		r.view.Instances = append(r.view.Instances, in)
 	}
 	cfg := Config{Logger: slog.New(slog.DiscardHandler), Record: func(events.Event) {}, Registry: r, Reader: r, AwaitPeers: r.awaitPeers}
-	return NewTakeover(cfg, bridge), r
+	return NewBridgeAdopter(cfg, bridge), r
 }
 
 func TestTakeoverKeepsEdits(t *testing.T) {
@@ -160,19 +160,19 @@ func (s brokenStore) Do(context.Context, naming.Key, naming.Command) (naming.Res
 
 func TestTakeoverRejectsARegistrationThatWouldLoseAnEdit(t *testing.T) {
 	o, r := takeoverOf(&fakeBridge{id: "bridge"}, instance(5))
-	o.cfg.Registry = brokenStore{errors.New("no leader")}
+	o.source.(*bridgeSource).cfg.Registry = brokenStore{errors.New("no leader")}
 	if _, err := o.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)}); err == nil {
 		t.Error("the registration has succeeded")
 	}
 	r.expect(t)
-	o.cfg.Registry = r
+	o.source.(*bridgeSource).cfg.Registry = r
 	o.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)})
 	r.expect(t, "override 5", "await peers", "register 1", "naming.Deregister")
 }
 
 func TestTakeoverAcceptsARegistrationWhoseCopyHasEnded(t *testing.T) {
 	o, r := takeoverOf(&fakeBridge{id: "bridge"}, instance(5))
-	o.cfg.Registry = brokenStore{errdefs.NotFound("no such instance")}
+	o.source.(*bridgeSource).cfg.Registry = brokenStore{errdefs.NotFound("no such instance")}
 	o.HTTP(r).Do(t.Context(), key, naming.Register{Instance: instance(1)})
 	r.expect(t, "register 1")
 }
