@@ -10,8 +10,8 @@ import (
 	"nactor/internal/configs"
 )
 
-// A machine that gives Java the services in the coordinator's place leaves a marker, which is a config.
 // The coordinator may run again days later, when no other command is left to ask and Java's data is newer.
+// So a machine that gives Java the services in the coordinator's place leaves a marker, which is a config.
 
 func (r *rollback) marker() configs.Key {
 	return configs.Key{Group: "NACTOR", DataID: fmt.Sprint("rollback-", r.plan.Began.UnixMilli())}
@@ -38,13 +38,13 @@ func (r *rollback) findMarker(ctx context.Context) (bool, error) {
 
 // removeMarker must wait until no rerun can follow.
 func (r *rollback) removeMarker(ctx context.Context) {
-	if r.marked {
+	if r.found.known.has(markerFound) {
 		_ = r.java.SyncAPI(r.version).RemoveConfig(ctx, configs.Name{Key: r.marker()}) // a leftover does no harm
 	}
 }
 
-// A machine that misses the opening of the ports needs a second marker, because an open port alone may be
-// that of a machine that has rebooted.
+// An open port alone may be that of a machine that has rebooted. So a machine that misses the opening of the
+// ports needs a second marker.
 
 func (r *rollback) completionMarker() configs.Key {
 	key := r.marker()
@@ -57,11 +57,7 @@ func (r *rollback) leaveCompletionMarker(ctx context.Context) {
 	_ = r.java.SyncAPI(r.version).PutConfig(ctx, r.completionMarker(), content, "") // without it, they need --force
 }
 
-// isComplete reports whether any machine has given Java the services.
-func (r *rollback) isComplete(ctx context.Context) bool {
-	if r.restorer().restored || r.hasFile(restoredFile) || !r.hasConfigs() {
-		return true
-	}
+func (r *rollback) findCompletionMarker(ctx context.Context) bool {
 	found, _ := r.java.SyncAPI(r.version).HasConfig(ctx, r.completionMarker()) // the caller asks again
 	return found
 }

@@ -29,25 +29,25 @@ func situations(v verb, p phase) (all []situation) {
 }
 
 func TestResume(t *testing.T) {
-	always := func(c course) []course { return slices.Repeat([]course{c}, 8) }
+	each := func(c course) []course { return slices.Repeat([]course{c}, 8) }
 	courses := map[verb]map[phase][]course{
 		replaceVerb: {
-			noPlan:        always(beginVote),
-			replaceStaged: always(rejoin),
+			noPlan:        each(beginVote),
+			replaceStaged: each(rejoin),
 			replacing:     {finish, finish, finish, finish, stepBack, stepBack, stepBack, stepBack},
 			replaced:      {finish, finish, refuse, finish, beginVote, finish, beginVote, finish},
 			returnStaged:  {finish, finish, refuse, refuse, finish, finish, refuse, refuse},
 			returning:     {finish, finish, refuse, refuse, finish, finish, refuse, refuse},
-			"unknown":     always(refuse),
+			"unknown":     each(refuse),
 		},
 		returnVerb: {
-			noPlan:        always(doNothing),
-			replaceStaged: always(refuse),
+			noPlan:        each(doNothing),
+			replaceStaged: each(refuse),
 			replacing:     {beginVote, beginVote, beginVote, beginVote, keepJava, refuse, keepJava, refuse},
 			replaced:      {beginVote, beginVote, beginVote, beginVote, keepJava, refuse, keepJava, refuse},
 			returnStaged:  {rejoin, rejoin, rejoin, rejoin, keepJava, refuse, keepJava, refuse},
-			returning:     always(finish),
-			"unknown":     always(refuse),
+			returning:     each(finish),
+			"unknown":     each(refuse),
 		},
 	}
 	for v, byPhase := range courses {
@@ -120,7 +120,7 @@ func TestEveryCourseReachesItsGoal(t *testing.T) {
 	}
 }
 
-// The phases are spelled out, because homes of earlier releases have them.
+// The phases are spelled out, because homes store them.
 func TestRecord(t *testing.T) {
 	changes := map[event]map[phase]phase{
 		copyStaged:       {"": "replace-staged", "replaced": "replace-staged"},
@@ -167,9 +167,13 @@ func TestADRShowsTheTables(t *testing.T) {
 	}
 	ruleTable := "| Command | Phase | If | It does |\n|---|---|---|---|\n"
 	for _, r := range rules {
-		ruleTable += fmt.Sprintf("| `%s` | %s | %s | %s |\n", r.verb, listPhases(r.phases...), listServers(r.when), r.do)
+		ruleTable += fmt.Sprintf("| `%s` | %s | %s | %s |\n", r.verb, listPhases(r.phases...), listFacts(r.when), r.do)
 	}
-	for _, table := range []string{phaseTable, ruleTable} {
+	returnTable := "| Question | If | Answer |\n|---|---|---|\n"
+	for _, r := range returnRules {
+		returnTable += fmt.Sprintf("| %s | %s | %s |\n", r.question, listFacts(r.when), r.answer)
+	}
+	for _, table := range []string{phaseTable, ruleTable, returnTable} {
 		if !strings.Contains(strings.ReplaceAll(string(text), "\r\n", "\n"), "\n"+table+"\n") {
 			t.Errorf("%s differs from the code: give it this table\n%s", adr, table)
 		}
@@ -188,14 +192,38 @@ func listPhases(phases ...phase) string {
 	return strings.Join(names, ", ")
 }
 
-func listServers(set servers) string {
-	var facts []string
-	for bit, fact := range []string{"Java runs here", "Nactor responds at any member", "Java responds at any member"} {
-		if set&(1<<bit) != 0 {
-			facts = append(facts, fact)
+var factNames = map[facts]string{
+	javaHere:          "Java runs here",
+	nactorResponds:    "Nactor responds at any member",
+	javaResponds:      "Java responds at any member",
+	javaServesClients: "Java has open ports at any member",
+	noServices:        "the servers have only configs",
+	noConfigs:         "the servers have only services",
+	withFirewall:      "`--firewall` applies",
+	forced:            "`--force` is given",
+	rerun:             "the run began in `returning`",
+	isCoordinator:     "this machine is the coordinator",
+	storeCurrent:      "this run has voted with a current store",
+	ruleRecorded:      "the home records a firewall rule",
+	portsClosed:       "the rule is in effect",
+	instancesSaved:    "the ephemeral instances are saved",
+	restoredHere:      "this machine has given Java the services",
+	markerFound:       "Java has the marker",
+	completionFound:   "Java has the completion marker",
+	earlierRuns:       "a command runs at a lower address",
+	othersStarted:     "another command has started Java",
+	restoreAnnounced:  "a command has announced the restore",
+	checkedByRestorer: "the restore has checked this node",
+}
+
+func listFacts(set facts) string {
+	var names []string
+	for fact := facts(1); fact <= set; fact <<= 1 {
+		if set.has(fact) {
+			names = append(names, factNames[fact])
 		}
 	}
-	return strings.Join(facts, ", and ")
+	return strings.Join(names, ", and ")
 }
 
 func must(t *testing.T, err error) {

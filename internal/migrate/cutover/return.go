@@ -27,13 +27,12 @@ type rollback struct {
 	command
 	java    *nacosclient.Client
 	version string
-	current bool // this run has voted, and the node's store did not lag then
-	marked  bool // it has found the marker
 
-	rerun    bool // an earlier run has begun to switch this machine
+	// found has the facts that this run has learned once. [rollback.situation] adds those that change.
+	found situation
+
 	tool     firewall.Tool
-	closed   bool             // the firewall rule is in effect
-	openedAt time.Time        // when this run removed it
+	openedAt time.Time        // when this run removed the firewall rule
 	copies   *ephemeralCopies // nil unless this run has registered them
 
 	// For the [copies.Release], from the start of Java.
@@ -55,7 +54,8 @@ func Return(ctx context.Context, o Options) error {
 	do, err := resume(situation{verb: returnVerb, home: o.Home, phase: p.Phase})
 	if do != refuse && do != doNothing {
 		var unlock func()
-		if unlock, err = r.open(ctx, o); err != nil {
+		unlock, err = r.open(ctx, o)
+		if err != nil {
 			return err
 		}
 		defer unlock()
@@ -75,11 +75,12 @@ func Return(ctx context.Context, o Options) error {
 	}
 	r.java = r.localClient()
 	defer r.java.Close()
+	r.found = situation{verb: returnVerb, home: r.Home, phase: r.plan.Phase}
 	rule := machine.FindClosedPorts(r.Home)
-	r.closed = rule != nil && rule.InEffect
-	r.rerun = do == finish
-	r.Firewall = r.Firewall || rule != nil || (r.rerun && r.hasFile(lastInstancesFile))
-	if !r.rerun && rule == nil { // they may be left from a return that a replacement has ended
+	r.found.known.set(ruleRecorded, rule != nil)
+	r.found.known.set(portsClosed, rule != nil && rule.InEffect)
+	r.Firewall = r.should(whetherFirewall)
+	if r.should(whetherDiscard) {
 		if err := errors.Join(os.RemoveAll(path(r.Home, lastInstancesFile)), os.RemoveAll(path(r.Home, restoredFile))); err != nil {
 			return err
 		}
@@ -89,7 +90,7 @@ func Return(ctx context.Context, o Options) error {
 	err = r.run(ctx, direction{
 		verb: returnVerb, runsTarget: r.runsJava, staged: returnAgreed, undo: r.undo,
 		stage: func(*batch) error { // each machine already has the data
-			r.current = r.CheckReady(ctx) == nil
+			r.found.known.set(storeCurrent, r.CheckReady(ctx) == nil)
 			return nil
 		},
 		before: []progress.Step{
@@ -114,24 +115,24 @@ func Return(ctx context.Context, o Options) error {
 }
 
 func (r *rollback) switchSteps() []progress.Step {
-	withFirewall := func(name string, run func(context.Context) (string, error)) []progress.Step {
+	ifFirewall := func(name string, run func(context.Context) (string, error)) []progress.Step {
 		if !r.Firewall {
 			return nil
 		}
 		return []progress.Step{{Name: name, Run: run}}
 	}
 	return slices.Concat(
-		withFirewall("close the ports", r.closePorts),
+		ifFirewall("close the ports", r.closePorts),
 		[]progress.Step{
 			{Name: "stop Nactor", Run: r.stopNactor},
 			{Name: "start Java", Run: r.startJava},
 			{Name: "give Java the services", Run: r.restore},
 		},
-		withFirewall("open the ports", r.openPorts),
-		// Before the wait, so that a rerun does not overwrite what clients have written since.
+		ifFirewall("open the ports", r.openPorts),
+		// A rerun with Nactor's data would overwrite what clients have written since, so this precedes the wait.
 		[]progress.Step{{Name: "archive Nactor's data", Run: r.archive}},
-		withFirewall("wait for the clients", r.awaitClients),
-		withFirewall("check Java's replicas", r.repairReplicas),
+		ifFirewall("wait for the clients", r.awaitClients),
+		ifFirewall("check Java's replicas", r.repairReplicas),
 	)
 }
 
@@ -209,7 +210,7 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 	if err := machine.Uninstall(r.Home); err != nil {
 		return "", err
 	}
-	if r.RestartCommand != "" { // now, because a manager may start Java as soon as Nactor has ended
+	if r.RestartCommand != "" { // a manager may start Java as soon as Nactor has ended, so the flags come first
 		if err := machine.SetJavaFlags(r.Home, r.javaFlags()...); err != nil {
 			return "", err
 		}
@@ -217,8 +218,8 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 	return "Java's scripts and settings are back", r.KillNactor(ctx) // what it has acknowledged is in its store
 }
 
-// setMetadataAside makes Java start without its old overrides and service settings. Its API cannot
-// remove an override, and replaying either can turn a persistent service into an ephemeral one.
+// setMetadataAside renames two of Java's raft groups. Java's API cannot remove an override, and replaying
+// overrides or service settings can turn a persistent service into an ephemeral one. So Java starts without both.
 func (r *rollback) setMetadataAside() error {
 	for _, group := range []string{"naming_instance_metadata", "naming_service_metadata"} {
 		dir := filepath.Join(r.Home, "data", "protocol", "raft", group)
@@ -300,8 +301,7 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 		}
 		return skipped, err
 	}
-	// After a reboot this machine may be open, while others still keep their clients out.
-	guarded := r.closed || (r.hasFile(lastInstancesFile) && len(r.startedMembers()) > 1)
+	guarded := r.should(whetherComplete)
 	before, after, err := r.readStores(guarded)
 	if kept := after.keptDrains(time.Now()); len(kept) > 0 {
 		fmt.Fprintf(r.Out, "Java cannot keep a drain. These instances come back online if they are stopped for over 60 s: %s\n", someOf(kept))
@@ -315,7 +315,7 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	}
 	result := fmt.Sprintf("%d with persistent instances, overrides or settings", len(after.services))
 	checked := r.startedMembers()
-	if guarded && r.hasServices() && (err == nil || r.mayLoseData()) {
+	if guarded && r.hasServices() && (err == nil || r.should(whetherLoseData)) {
 		var completeErr error
 		checked, completeErr = r.complete(writing, java, before, after)
 		err = errors.Join(err, completeErr)
@@ -323,9 +323,9 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	}
 	switch {
 	case err == nil:
-	case r.restorer().restored:
-		return "another machine has done that", nil
-	case r.mayLoseData() && ctx.Err() == nil:
+	case r.isRestored():
+		return string(alreadyRestored), nil
+	case r.should(whetherLoseData) && ctx.Err() == nil:
 		result = "continuing because of --force: " + err.Error()
 	default:
 		return "", fmt.Errorf("%w\nTo finish without that data, run the command again with --force", err)
@@ -351,22 +351,13 @@ func (r *rollback) restore(ctx context.Context) (string, error) {
 	return result, nil
 }
 
-// mayLoseData reports whether a failure to fill Java is ignored. With a firewall, a --force for one of the
-// checks must not open the ports early.
-func (r *rollback) mayLoseData() bool { return r.Force && (r.rerun || !r.Firewall) }
-
-func (r *rollback) hasFile(name string) bool {
-	_, err := os.Stat(path(r.Home, name))
-	return err == nil
-}
-
 // untilRestoredElsewhere ends the writes of a coordinator that was rerun while another machine took its place.
 func (r *rollback) untilRestoredElsewhere(parent context.Context) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancel(parent)
 	var watcher sync.WaitGroup
 	watcher.Go(func() {
 		defer cancel()
-		_ = r.peers.changed.WaitUntil(ctx, func() bool { return r.restorer().restored }) // or until stop
+		_ = r.peers.changed.WaitUntil(ctx, func() bool { return r.isRestored() }) // or until stop
 	})
 	return ctx, func() {
 		cancel()
@@ -377,39 +368,29 @@ func (r *rollback) untilRestoredElsewhere(parent context.Context) (_ context.Con
 // awaitTurn waits for the machines with lower addresses, and returns why this one need not give Java
 // the services, or "".
 func (r *rollback) awaitTurn(ctx context.Context) (skipped string, err error) {
-	if r.hasFile(restoredFile) && r.findMember(ctx, r.servesClients) != "" { // clients may have written since
-		return "an earlier run has done that", nil
+	served := func() bool { return r.findMember(ctx, r.servesClients) != "" }
+	if r.situation().probedFor(whoRestores, javaServesClients, served).answer(whoRestores) == restoredEarlier {
+		return string(restoredEarlier), nil
 	}
-	if r.restorer().mayBeLate() {
-		r.marked, err = r.findMarker(ctx)
-		if err != nil && !r.restorer().restored {
+	if r.should(whetherMayBeLate) {
+		marked, err := r.findMarker(ctx)
+		r.found.known.set(markerFound, marked)
+		if err != nil && !r.isRestored() {
 			return "", err
 		}
 	}
-	var next turn
+	var next answer
 	err = r.peers.changed.WaitUntil(ctx, func() bool {
-		next = r.restorer().turn()
+		next = r.situation().answer(whoRestores)
 		return next != awaitEarlier
 	})
 	switch next {
 	case alreadyRestored:
-		skipped = "another machine has done that"
+		skipped = string(alreadyRestored)
 	case leaveToCoordinator:
 		skipped = fmt.Sprintf("left to %s: unless another command has succeeded, run it again there", r.peers.members[coordinator])
 	}
 	return skipped, err
-}
-
-func (r *rollback) restorer() restorer {
-	// Read before the votes, because a command announces that it has finished before it ends.
-	earlierRuns := slices.ContainsFunc(r.peers.others()[:r.peers.self], r.peers.runs)
-	announced := slices.ContainsFunc(r.peers.all(), func(v vote) bool { return v.Stance == finished })
-	return restorer{
-		isCoordinator: r.peers.self == coordinator,
-		current:       r.current,
-		earlierRuns:   earlierRuns,
-		restored:      announced || r.marked,
-	}
 }
 
 func (r *rollback) archive(context.Context) (string, error) {

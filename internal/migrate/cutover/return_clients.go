@@ -22,11 +22,11 @@ func (r *rollback) finisher() int {
 	return slices.IndexFunc(r.peers.all(), func(v vote) bool { return v.Stance == finished })
 }
 
-// isSecond reports whether this machine is the next after the finisher. A late one is not, because its
-// instances are old.
+// isSecond reports whether this machine is the next after the finisher. The instances of a late
+// machine are old, so that one is skipped.
 func (r *rollback) isSecond() bool {
 	first := r.finisher()
-	if first < 0 || first >= r.peers.self || !r.closed || !r.current || !r.hasServices() {
+	if first < 0 || first >= r.peers.self || !r.found.known.has(portsClosed|storeCurrent) || !r.hasServices() {
 		return false
 	}
 	inTime := r.peers.all()[first].Complete
@@ -84,7 +84,7 @@ func (r *rollback) endCopies() {
 	if r.copies == nil {
 		return
 	}
-	if len(r.copies.Instances) > 0 && r.restorer().restored {
+	if len(r.copies.Instances) > 0 && r.isRestored() {
 		r.releaseCopies(r.Decided) // without new deregistrations, because the exchange of votes has ended
 	}
 	r.copies.close()

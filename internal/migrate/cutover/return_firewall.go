@@ -83,17 +83,20 @@ const (
 
 // closePorts returns once no machine accepts clients, so that no write follows the stop of a node.
 func (r *rollback) closePorts(ctx context.Context) (string, error) {
-	switch {
-	case r.closed:
+	s := r.situation()
+	s.javaHere = r.JavaPID() != 0
+	how := s.answer(howToClose)
+	switch how {
+	case alreadyClosed:
 		r.peers.take(ctx, closed)
 		return "already closed", nil
-	case r.JavaPID() != 0: // as after a reboot; closing would end its clients' registrations
+	case leaveOpen:
 		return "left open, because Java already runs", nil
 	}
 	if err := r.findFirewall(); err != nil {
 		return "", err
 	}
-	isFirstSave := !r.hasFile(lastInstancesFile) // after a reboot, Nactor's own file is worse
+	isFirstSave := how == saveAndClose
 	if isFirstSave {
 		if err := r.saveInstances(); err != nil {
 			return "", err
@@ -102,7 +105,7 @@ func (r *rollback) closePorts(ctx context.Context) (string, error) {
 	if err := machine.ClosePorts(r.Home, r.tool, r.rule(ctx)); err != nil {
 		return "", err
 	}
-	r.closed = true
+	r.found.known |= portsClosed
 	closedAt := time.Now()
 	r.peers.take(ctx, closed)
 	r.awaitOthers(ctx, closeTimeout, closed)
@@ -199,11 +202,8 @@ func (r *rollback) servesClients(ctx context.Context, member settings.Peer) bool
 // openPorts opens them at once if the machine that has given Java the services has checked this node.
 // A late one first has to list what a serving node lists.
 func (r *rollback) openPorts(ctx context.Context) (string, error) {
-	isChecked := slices.ContainsFunc(r.peers.all(), func(v vote) bool {
-		return v.Stance == finished && slices.Contains(v.Complete, r.Config.Self())
-	})
-	if r.closed && !isChecked {
-		if err := r.catchUp(ctx); err != nil && (!r.mayLoseData() || ctx.Err() != nil) {
+	if r.should(whetherCatchUp) {
+		if err := r.catchUp(ctx); err != nil && (!r.should(whetherLoseData) || ctx.Err() != nil) {
 			return "", fmt.Errorf("%w\nTo open them regardless, run the command again with --force", err)
 		}
 	}
@@ -216,10 +216,13 @@ func (r *rollback) catchUp(ctx context.Context) error {
 	defer cancel()
 	return wake.Retry(ctx, pollInterval, func() error {
 		i := slices.IndexFunc(r.peers.members, func(m settings.Peer) bool { return r.servesClients(ctx, m) })
-		switch {
-		case i < 0 && r.marked, i >= 0 && !r.hasServices():
+		s := r.situation()
+		s.known.set(javaServesClients, i >= 0)
+		s = s.probedFor(howToCatchUp, completionFound, func() bool { return r.findCompletionMarker(ctx) })
+		switch s.answer(howToCatchUp) {
+		case yes:
 			return nil
-		case i < 0, !r.isComplete(ctx):
+		case no:
 			return fmt.Errorf("no machine has given Java the services yet: run this command on %s too", r.peers.members[coordinator])
 		}
 		other := r.clientOf(r.peers.members[i])
@@ -236,7 +239,7 @@ func (r *rollback) catchUp(ctx context.Context) error {
 	})
 }
 
-// reportClosedPorts is for a command that fails. The rule stays, because an incomplete server does more harm than none.
+// reportClosedPorts is for a command that fails. An incomplete server does more harm than none, so the rule stays.
 func (c *command) reportClosedPorts() {
 	if rule := machine.FindClosedPorts(c.Home); rule != nil {
 		fmt.Fprintf(c.Out, "A firewall rule keeps clients from this node until nactor upgrade return or replace succeeds. To let them in now, run:\n  %s\n",

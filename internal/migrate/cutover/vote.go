@@ -132,38 +132,3 @@ func (w withdrawal) certain() bool {
 	}
 	return w.coordinatorHeard || w.votes[coordinator].Stance == failed
 }
-
-// restorer is what a machine knows when its Java node is back, and one machine must give Java the services.
-type restorer struct {
-	isCoordinator bool
-	current       bool // this run has voted, and the node's store did not lag then
-	earlierRuns   bool // a command still runs on a machine with a lower address
-	restored      bool // a machine has announced that it has finished, or has left the marker
-}
-
-// turn is what a machine does about Java's services.
-type turn uint8
-
-const (
-	awaitEarlier turn = iota
-	restoreHere
-	alreadyRestored
-	leaveToCoordinator
-)
-
-// turn picks the first machine with a current store. The coordinator is the last resort, whatever
-// its store: the operator must have a machine on which a rerun restores the services.
-func (r restorer) turn() turn {
-	switch {
-	case r.restored:
-		return alreadyRestored
-	case r.earlierRuns:
-		return awaitEarlier
-	case r.current, r.isCoordinator:
-		return restoreHere
-	}
-	return leaveToCoordinator
-}
-
-// mayBeLate reports whether another machine may have restored the services long ago, which only the marker tells.
-func (r restorer) mayBeLate() bool { return r.isCoordinator && !r.current }

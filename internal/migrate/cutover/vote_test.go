@@ -58,25 +58,3 @@ func TestWithdrawal(t *testing.T) {
 		}
 	}
 }
-
-func TestTurn(t *testing.T) {
-	for r, want := range map[restorer]turn{
-		{isCoordinator: true, current: true}: restoreHere,
-		{isCoordinator: true}:                restoreHere,
-		{current: true, earlierRuns: true}:   awaitEarlier,
-		{earlierRuns: true}:                  awaitEarlier,
-		{current: true}:                      restoreHere,
-		{}:                                   leaveToCoordinator,
-	} {
-		if got := r.turn(); got != want {
-			t.Errorf("%+v: got %d, want %d", r, got, want)
-		}
-		if got, want := r.mayBeLate(), r == (restorer{isCoordinator: true}); got != want {
-			t.Errorf("%+v: looks for the marker: %t, want %t", r, got, want)
-		}
-		r.restored = true
-		if got := r.turn(); got != alreadyRestored {
-			t.Errorf("%+v: got %d, want %d", r, got, alreadyRestored)
-		}
-	}
-}
