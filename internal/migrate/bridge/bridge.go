@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"nactor/internal/backup/server"
 	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/naming"
@@ -217,7 +219,7 @@ func (b *Bridge) startSession(
 func (b *Bridge) removeStaleMirrors(ctx context.Context, current Settings, mirrored bool) bool {
 	clean := true
 	self := naming.MirrorClient(b.cfg.ProcessID())
-	sem := make(chan struct{}, maxInFlight)
+	sem := semaphore.NewWeighted(maxInFlight)
 	for key := range b.cfg.Views.Services("") {
 		view := b.cfg.Views.View(key)
 		if view == nil || current.selects(key) {

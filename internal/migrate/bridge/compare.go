@@ -8,7 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/configs"
 	"nactor/internal/migrate/bridge/merge"
@@ -177,19 +178,15 @@ const maxConcurrentSubjects = 8
 
 // forEach calls do for the subjects concurrently, until ctx is done.
 func forEach(ctx context.Context, subjects []subject, do func(subject)) {
-	var wg sync.WaitGroup
-	sem := make(chan struct{}, maxConcurrentSubjects)
+	var group errgroup.Group
+	group.SetLimit(maxConcurrentSubjects)
 	for _, s := range subjects {
 		if ctx.Err() != nil {
 			break
 		}
-		sem <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-sem }()
-			do(s)
-		})
+		group.Go(func() error { do(s); return nil })
 	}
-	wg.Wait()
+	_ = group.Wait() // none fails
 }
 
 // The states of a [Difference].

@@ -118,12 +118,10 @@ func (s *session) lookUp(ctx context.Context, key naming.Key, unlisted []*naming
 
 // readUnlisted returns those of the instances that the remote still has.
 func (s *session) readUnlisted(ctx context.Context, key naming.Key, unlisted []*naming.Instance) (all []*naming.Instance, err error) {
-	select {
-	case s.recordSem <- struct{}{}:
-		defer func() { <-s.recordSem }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	if err := s.recordSem.Acquire(ctx, 1); err != nil {
+		return nil, err
 	}
+	defer s.recordSem.Release(1)
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
 	defer cancel()
 	clusters, addrs := map[string]bool{}, map[naming.Addr]bool{}

@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"golang.org/x/sync/semaphore"
+
 	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/migrate/bridge/services"
 	"nactor/internal/naming"
@@ -40,7 +42,7 @@ func TestLookUpOutlastsAFailure(t *testing.T) {
 	})
 	s := &session{
 		cfg:    Config{Views: oneView{}, Logger: slog.New(slog.DiscardHandler)},
-		server: server, recordSem: make(chan struct{}, 1), pending: map[naming.Key]*serviceUpdate{}, wake: wake.New(),
+		server: server, recordSem: semaphore.NewWeighted(1), pending: map[naming.Key]*serviceUpdate{}, wake: wake.New(),
 	}
 	key := naming.Key{Namespace: "public", Group: "G", Name: "shop"}
 	s.lookUp(t.Context(), key, []*naming.Instance{{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT"}})

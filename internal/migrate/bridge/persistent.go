@@ -85,13 +85,11 @@ func (s *session) syncRecords(ctx context.Context, key naming.Key, svc *service,
 // That requires frequent polling, so at most maxReregistrations run at a time. Instances beyond that
 // limit are missing on the remote for about a second.
 func (s *session) reregister(ctx context.Context, key naming.Key, in *naming.Instance) {
-	select {
-	case s.reregisterSem <- struct{}{}:
-	default:
+	if !s.reregisterSem.TryAcquire(1) {
 		return
 	}
 	s.wg.Go(func() {
-		defer func() { <-s.reregisterSem }()
+		defer s.reregisterSem.Release(1)
 		s.server.Reregister(ctx, key, in, func() bool {
 			view := s.cfg.Views.View(key)
 			return view != nil && view.FindClient(in.IP, in.Port, false) != nil
@@ -110,9 +108,12 @@ func (s *session) applyRecordChanges(ctx context.Context, list []recordChange) e
 	errs := make([]error, len(list))
 	var wg sync.WaitGroup
 	for i, c := range list {
-		s.recordSem <- struct{}{}
+		errs[i] = s.recordSem.Acquire(ctx, 1)
+		if errs[i] != nil {
+			continue
+		}
 		wg.Go(func() {
-			defer func() { <-s.recordSem }()
+			defer s.recordSem.Release(1)
 			errs[i] = s.server.WriteRecord(ctx, c.Key, c.Instance, c.Delete, func(m naming.Metadata) bool {
 				return services.HasMark(m, s.mark)
 			})

@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"nactor/internal/logging"
 	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/migrate/bridge/services"
@@ -33,9 +35,9 @@ type session struct {
 	takeover      *atomic.Pointer[takeover] // the bridge's
 	mirrorClient  *naming.Client
 	parked        nacos.Parked // by the previous session; see [session.unparkEnded]
-	sem           chan struct{}
-	recordSem     chan struct{} // limits concurrent requests for remote instances
-	reregisterSem chan struct{}
+	sem           *semaphore.Weighted
+	recordSem     *semaphore.Weighted // limits concurrent requests for remote instances
+	reregisterSem *semaphore.Weighted
 	wg            sync.WaitGroup
 
 	mu          sync.Mutex
@@ -110,9 +112,9 @@ func (b *Bridge) newSession(settings Settings, serverIndex int) (*session, error
 		takeover:      &b.takeover,
 		logLimit:      new(logging.Limiter),
 		mirrorClient:  naming.MirrorClient(b.cfg.ProcessID()),
-		sem:           make(chan struct{}, maxInFlight),
-		recordSem:     make(chan struct{}, maxInFlight),
-		reregisterSem: make(chan struct{}, maxReregistrations),
+		sem:           semaphore.NewWeighted(maxInFlight),
+		recordSem:     semaphore.NewWeighted(maxInFlight),
+		reregisterSem: semaphore.NewWeighted(maxReregistrations),
 		pending:       map[naming.Key]*serviceUpdate{},
 		namespaces:    map[string]namespaceState{},
 		discoverErr:   errConnecting,

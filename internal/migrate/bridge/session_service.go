@@ -4,6 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
+
 	"nactor/internal/migrate/bridge/services"
 	"nactor/internal/naming"
 	"nactor/internal/timeouts"
@@ -159,30 +162,19 @@ func (s *session) executePlan(ctx context.Context, key naming.Key, commands []na
 
 // executeAll executes commands on a service concurrently, limited by sem, and returns the first
 // error.
-func executeAll(ctx context.Context, registry naming.Registry, sem chan struct{}, key naming.Key, commands []naming.Command) error {
-	errs := make(chan error, len(commands))
+func executeAll(ctx context.Context, registry naming.Registry, sem *semaphore.Weighted, key naming.Key, commands []naming.Command) error {
+	var group errgroup.Group
+	defer group.Wait()
 	for _, cmd := range commands {
-		select {
-		case sem <- struct{}{}:
-		case <-ctx.Done():
-			errs <- ctx.Err()
-			continue
+		if err := sem.Acquire(ctx, 1); err != nil {
+			return err
 		}
-		go func() { // bounded by the timeout, and awaited below
-			defer func() { <-sem }()
-			wait, cancel := context.WithTimeout(ctx, timeouts.Request)
-			defer cancel()
-			_, err := registry.Do(wait, key, cmd)
-			errs <- err
-		}()
+		group.Go(func() error {
+			defer sem.Release(1)
+			return execute(ctx, registry, key, cmd)
+		})
 	}
-	var first error
-	for range commands {
-		if err := <-errs; err != nil && first == nil {
-			first = err
-		}
-	}
-	return first
+	return group.Wait()
 }
 
 // execute executes a command on a local service, with a timeout.

@@ -165,14 +165,13 @@ func (b *Bridge) takenOver() iter.Seq2[naming.Key, *naming.Instance] {
 
 // keepDrains stores the operators' drains of the mirrored instances, for applications that arrive after the takeover.
 func (b *Bridge) keepDrains(ctx context.Context) {
-	sem := make(chan struct{}, maxInFlight)
 	for key, in := range b.takenOver() {
 		if !in.Client.IsMirror() || in.Enabled || b.takeover.Load().offlineByItself(key, in) {
 			continue
 		}
 		b.cfg.Logger.Info("an offline instance has yet to register here, and gets an override; nactor instance reset ends that",
 			"service", key.String(), "instance", instancePart(in))
-		if err := executeAll(ctx, b.cfg.Registry, sem, key, []naming.Command{naming.Patch{Addr: in.Addr(), Enabled: new(false)}}); err != nil {
+		if err := execute(ctx, b.cfg.Registry, key, naming.Patch{Addr: in.Addr(), Enabled: new(false)}); err != nil {
 			b.cfg.Logger.Warn("cannot keep an instance offline that has yet to register here", "service", key.String(), "err", err)
 		}
 	}

@@ -1,14 +1,10 @@
 package cutover
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"os"
-	"slices"
-	"strings"
 	"time"
 
 	"nactor/internal/auth"
@@ -57,10 +53,8 @@ func checkCopyable(version string) error {
 
 // CheckProcess returns an error if Nactor cannot take the place of a Java process, whatever its settings.
 func CheckProcess(java *machine.Process) error {
-	entrypoint, _ := os.ReadFile("/proc/1/cmdline") // it may be hidden
-	inPod := slices.ContainsFunc(java.Command.Env, func(v string) bool { return strings.HasPrefix(v, "KUBERNETES_SERVICE_HOST=") })
 	switch {
-	case java.PID == 1, inPod, bytes.Contains(entrypoint, []byte("docker-startup.sh")):
+	case java.InContainer():
 		return machine.Usagef("this Nacos runs in a container, which would end with Java, or come back with it: %s", bridgeAdvice)
 	case java.Command.Embedded():
 		return errEmbedded

@@ -3,8 +3,9 @@ package reconcile
 import (
 	"context"
 	"fmt"
-	"sync"
 	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/naming"
 )
@@ -16,30 +17,29 @@ const concurrency = 64
 // differed. views returns the wanted and the current state of a service. A service that fails does
 // not stop the others.
 func Services(ctx context.Context, to naming.Registry, keys []naming.Key, views func(naming.Key) (want, have *naming.View)) (int, error) {
-	var wg sync.WaitGroup
+	var group errgroup.Group
+	group.SetLimit(concurrency)
 	var failed atomic.Int64
-	var firstErr error
-	differed, slots := 0, make(chan struct{}, concurrency)
+	differed := 0
 	for _, key := range keys {
 		commands := Plan(views(key))
 		if len(commands) == 0 {
 			continue
 		}
 		differed++
-		slots <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-slots }()
-			err := execute(ctx, to, key, commands)
-			if err != nil && failed.Add(1) == 1 {
-				firstErr = fmt.Errorf("service %s: %w", key.Grouped(), err)
+		group.Go(func() error {
+			if err := execute(ctx, to, key, commands); err != nil {
+				failed.Add(1)
+				return fmt.Errorf("service %s: %w", key.Grouped(), err)
 			}
+			return nil
 		})
 	}
-	wg.Wait()
+	err := group.Wait()
 	if n := failed.Load(); n > 1 {
-		return differed, fmt.Errorf("%w (and %d more services)", firstErr, n-1)
+		return differed, fmt.Errorf("%w (and %d more services)", err, n-1)
 	}
-	return differed, firstErr
+	return differed, err
 }
 
 func execute(ctx context.Context, to naming.Registry, key naming.Key, commands []naming.Command) error {

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/naming/wire"
@@ -149,9 +151,9 @@ func sameRecord(a, b *naming.Instance) bool {
 func (b *httpPublisher) run(ctx context.Context) {
 	t := time.NewTicker(tickInterval)
 	defer t.Stop()
-	sem := make(chan struct{}, maxConcurrentBeats)
-	var wg sync.WaitGroup
-	defer wg.Wait()
+	var beats errgroup.Group
+	beats.SetLimit(maxConcurrentBeats)
+	defer beats.Wait()
 	for {
 		select {
 		case <-t.C:
@@ -159,11 +161,10 @@ func (b *httpPublisher) run(ctx context.Context) {
 			return
 		}
 		for _, task := range b.takeDue(time.Now()) {
-			sem <- struct{}{}
-			wg.Go(func() {
+			beats.Go(func() error {
 				owned, err := b.server.syncCopy(ctx, task)
 				b.finish(task, owned, err)
-				<-sem
+				return nil // the copy keeps its error
 			})
 		}
 	}

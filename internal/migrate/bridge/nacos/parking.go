@@ -3,7 +3,8 @@ package nacos
 import (
 	"context"
 	"net/http"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/naming"
 )
@@ -18,20 +19,16 @@ type Parked map[naming.Key][]*naming.Instance
 // Park implements [Publisher].
 func (p *grpcPublisher) Park(ctx context.Context) Parked {
 	parked := Parked{}
-	var wg sync.WaitGroup
-	sem := make(chan struct{}, maxInFlight)
+	var writes errgroup.Group
+	writes.SetLimit(maxInFlight)
 	p.each(func(key naming.Key, in *naming.Instance) {
 		if !in.Healthy || ctx.Err() != nil {
 			return
 		}
 		parked[key] = append(parked[key], in)
-		sem <- struct{}{}
-		wg.Go(func() {
-			defer func() { <-sem }()
-			_ = p.server.API.WriteInstance(ctx, http.MethodPost, key, in) // best effort: on failure it is briefly missing
-		})
+		writes.Go(func() error { return p.server.API.WriteInstance(ctx, http.MethodPost, key, in) })
 	})
-	wg.Wait()
+	_ = writes.Wait() // after a failure, that instance is only briefly missing
 	return parked
 }
 

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	api "nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
@@ -169,9 +171,9 @@ func (rc *redoConn[Value]) run(ctx context.Context) {
 
 // sendLoop sends dirty entries until the connection closes.
 func (rc *redoConn[Value]) sendLoop(c *api.Conn) {
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	sem := make(chan struct{}, maxInFlight)
+	var sends errgroup.Group
+	sends.SetLimit(maxInFlight)
+	defer sends.Wait()
 	retry := time.NewTicker(retryBackoff)
 	defer retry.Stop()
 	for {
@@ -187,14 +189,13 @@ func (rc *redoConn[Value]) sendLoop(c *api.Conn) {
 			if e == nil {
 				break
 			}
-			sem <- struct{}{}
-			wg.Go(func() {
+			sends.Go(func() error {
 				err := rc.send(c, key, value)
 				if api.HasCode(err, api.CodeUnregistered) { // this connection will never recover
 					c.Abort(err)
 				}
 				rc.finish(key, e, version, err)
-				<-sem
+				return nil // the entry keeps its error
 			})
 		}
 	}

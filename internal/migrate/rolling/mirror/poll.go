@@ -70,12 +70,10 @@ func (f *Syncer) Poll(ctx context.Context) error {
 
 // poll returns the pause until the next listing.
 func (f *Syncer) poll(ctx context.Context, thorough bool) (time.Duration, error) {
-	select {
-	case f.polling <- struct{}{}:
-		defer func() { <-f.polling }()
-	case <-ctx.Done():
+	if f.polling.Acquire(ctx, 1) != nil {
 		return 0, context.Cause(ctx)
 	}
+	defer f.polling.Release(1)
 	nodes := slices.DeleteFunc(f.Nodes(naming.Key{}), func(node string) bool { return f.Settled(node) == "" })
 	if len(nodes) == 0 {
 		return minFetchDelay, errNoJavaNodes

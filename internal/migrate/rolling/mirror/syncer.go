@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"nactor/internal/logging"
 	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/nacosclient"
@@ -47,8 +49,8 @@ type Syncer struct {
 	SyncerConfig
 	Mirror *Mirror
 
-	polling     chan struct{} // semaphore of capacity 1: an older listing must not replace a newer one
-	fetching    chan struct{} // semaphore for suspect services
+	polling     *semaphore.Weighted // semaphore of capacity 1: an older listing must not replace a newer one
+	fetching    *semaphore.Weighted // semaphore for suspect services
 	suspected   wake.Signal
 	listsQueued wake.Signal
 	changed     wake.Broadcast // there is a new listing, or the initial load has advanced
@@ -71,7 +73,7 @@ const fetchConcurrency = 8
 func NewSyncer(cfg SyncerConfig) *Syncer {
 	return &Syncer{
 		SyncerConfig: cfg, Mirror: &Mirror{},
-		polling: make(chan struct{}, 1), fetching: make(chan struct{}, fetchConcurrency), suspected: wake.New(), listsQueued: wake.New(),
+		polling: semaphore.NewWeighted(1), fetching: semaphore.NewWeighted(fetchConcurrency), suspected: wake.New(), listsQueued: wake.New(),
 		suspects: map[naming.Key]wake.Signal{}, staleLists: map[naming.Key]bool{},
 	}
 }
@@ -217,9 +219,7 @@ const (
 // settle fetches a service until it is no longer suspect.
 func (f *Syncer) settle(ctx context.Context, k naming.Key, again wake.Signal) {
 	for delay := minFetchDelay; ; delay = min(2*delay, maxFetchDelay) {
-		select {
-		case f.fetching <- struct{}{}:
-		case <-ctx.Done():
+		if f.fetching.Acquire(ctx, 1) != nil {
 			return
 		}
 		select {
@@ -228,11 +228,12 @@ func (f *Syncer) settle(ctx context.Context, k naming.Key, again wake.Signal) {
 		default:
 		}
 		err := f.Fetch(ctx, k)
-		<-f.fetching
+		f.fetching.Release(1)
 		f.warn(ctx, "cannot fetch a service from the Java nodes; retrying", err)
 		done := err == nil && f.Fetched(ctx, k)
 		f.mu.Lock()
-		if done = done && len(again) == 0; done {
+		done = done && len(again) == 0
+		if done {
 			delete(f.suspects, k)
 		}
 		f.mu.Unlock()
