@@ -23,7 +23,7 @@ func (n *Node) adoptCopies() error {
 		return fmt.Errorf("read the record of the replacement of Nacos: %w", err)
 	}
 	if n.clustered && !origin.At.IsZero() {
-		n.switches.AlignAtNextChange() // a cutover by 0.7.0 has not aligned them
+		n.switches.AlignAtNextChange() // they are not aligned in a store that a cutover by 0.7.0 has made
 	}
 	if n.clustered {
 		n.adoptions = n.newAdoptionBarrier()

@@ -26,7 +26,7 @@ type Preview struct {
 	ConfigsLocal    PreviewList `json:"configurationsHere"`
 	ConfigsRemote   PreviewList `json:"configurationsThere"`
 	ConfigsReplaced PreviewList `json:"configurationsReplaced"`
-	// Unsupported is what the remote uses that does not work on this server. It is nil up to 0.3.0.
+	// Unsupported is what the remote uses that does not work on this server.
 	Unsupported []compat.Finding `json:"unsupported,omitzero"`
 }
 

@@ -58,7 +58,7 @@ func (s *session) watchService(key naming.Key, ownerEpoch int) *service {
 		svc.rules.Mark = s.mark
 		svc.rules.TakeOver, svc.rules.NewVersion = s.settings.TakeOver, s.cfg.NewVersion
 		svc.rules.HandOver = s.settings.HandOver
-		svc.rules.Batches = s.settings.TakeOver || s.settings.MergePersistent // 0.7.0 has neither, and no mirrored batches
+		svc.rules.Batches = s.settings.TakeOver || s.settings.MergePersistent
 		svc.rules.Disconnected()
 		s.services[key] = svc
 	}

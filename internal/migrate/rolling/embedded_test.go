@@ -27,7 +27,7 @@ import (
 	"nactor/test/harness/proctest"
 )
 
-// embeddedRig is a home whose Java node runs with embedded storage, beside a stub of a Nactor 0.5.0 node.
+// embeddedRig is a home whose Java node runs with embedded storage, beside a stub of a Nactor node.
 type embeddedRig struct {
 	t            *distrosim.T
 	node         localNode
@@ -167,19 +167,6 @@ func TestManualDowngradeNamesLostDeletions(t *testing.T) {
 			if _, err := g.node.abortDowngrade(t.Context()); err != nil || strings.Contains(g.output.String(), "orders") != first {
 				t.Errorf("got the output %q, want the config named: %t: %v", &g.output, first, err)
 			}
-		}
-	})
-}
-
-// Nactor 0.5.0 acknowledges the request for a merge without effect, so the command copies the configs itself.
-func TestCopyConfigsFromOldRelease(t *testing.T) {
-	distrosim.Run(t, func(t *distrosim.T) {
-		g := newEmbeddedRig(t, nil)
-		g.copied.Raft.Publish(map[string]string{"a": "1"})
-		r := &rollback{localNode: g.node, nactor: []string{g.nactor}}
-		g.check(r.copyConfigs(t.Context()))
-		if g.java.Raft.Configs()["a"] != "1" || len(r.discarded) != 1 {
-			t.Errorf("got the configs %v and the warnings %q, want one of each", g.java.Raft.Configs(), r.discarded)
 		}
 	})
 }

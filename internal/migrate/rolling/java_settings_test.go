@@ -120,7 +120,7 @@ func TestRollbackKeepsLinesThatJavaNeeds(t *testing.T) {
 
 func TestReplacedHomeKeepsItsSettings(t *testing.T) {
 	h := newFlaggedHome(t, "-Dserver.port=2002")
-	h.must(h.java.Command.Save(h.Home)) // as earlier releases did
+	h.must(h.java.Command.Save(h.Home)) // with flags that the settings file lacks
 	h.java = nil
 	h.hasStore = true
 	h.expect("replaced earlier", 2001, "old")

@@ -11,7 +11,6 @@ import (
 
 	"nactor/internal/configs"
 	"nactor/internal/migrate/machine/javahome"
-	"nactor/internal/migrate/reconcile"
 	"nactor/internal/migrate/rolling/distro"
 	"nactor/internal/migrate/rolling/javanodes"
 	"nactor/internal/naming/switchover"
@@ -64,17 +63,7 @@ func (r *rollback) copyConfigs(ctx context.Context) error {
 	if !slices.ContainsFunc(e.Members, func(m switchover.MemberExplanation) bool { return m.Java }) {
 		return cmp.Or(err, fmt.Errorf("%s has not found the Java node", r.nactor[0]))
 	}
-	if err := r.mergeConfigs(ctx); err != nil {
-		return err
-	}
-	e, err = r.upgradeStatus(ctx, r.nactor[0])
-	if merged := e.Lead != nil && e.Lead.Failback != nil; err != nil || merged {
-		return err
-	}
-	r.noteDiscarded("all configs and namespaces that were written at the Java node before it led: the release of " +
-		r.nactor[0] + " does not adopt them")
-	_, err = reconcile.Configs(ctx, r.adminClient(r.nactor[0]).Client, reconcile.Java{Client: r.java().API().ForCopies()})
-	return err
+	return r.mergeConfigs(ctx)
 }
 
 // repeatDeletions deletes the configs that clients have deleted at the Java node before it had them.

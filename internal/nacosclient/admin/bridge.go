@@ -25,8 +25,7 @@ func (c *Client) PreviewBridge(ctx context.Context, s bridge.Settings) (bridge.P
 	return c.previewBridge(ctx, s)
 }
 
-// UnsupportedRemotely returns the features in use on a bridge's remote server that Nactor lacks. It
-// returns nil if this server's release does not check.
+// UnsupportedRemotely returns the features in use on a bridge's remote server that Nactor lacks.
 func (c *Client) UnsupportedRemotely(ctx context.Context, s bridge.Settings) ([]compat.Finding, error) {
 	preview, err := c.previewBridge(ctx, bridge.PreviewRequest{Settings: s, UnsupportedOnly: true})
 	return preview.Unsupported, err

@@ -101,11 +101,6 @@ to the instances' ports, in order to drop those that stop on the way.`,
 			if err := c.StartBridge(cmd.Context(), opts); err != nil {
 				return err
 			}
-			if opts.MergePersistent || opts.TakeOver || opts.HandOver {
-				if err := checkMode(cmd.Context(), c, opts); err != nil {
-					return err
-				}
-			}
 			fmt.Fprintln(cmd.OutOrStdout(), "Bridge started. Check its progress with nactor bridge status")
 			reportUnsupported(cmd.Context(), cmd.OutOrStdout(), c, opts)
 			return nil

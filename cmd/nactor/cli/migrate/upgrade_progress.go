@@ -39,8 +39,6 @@ func printProgress(w io.Writer, p *switchover.Progress) {
 	case p.Next == nil:
 	case p.Next.Allowed:
 		fmt.Fprintf(w, "\nThe next node may be replaced: %s. All nodes are up and in sync.\n", cli.Sanitize(p.Next.Address))
-	case p.Coordinator == "":
-		fmt.Fprintln(w, "\nThis server's release does not report whether the nodes are in sync: check each with nactor ready before you go on.")
 	default:
 		printList(w, "Do not replace the next node yet:", p.Next.WaitsFor)
 	}

@@ -14,14 +14,11 @@ func TestStatusSaysWhetherToGoOn(t *testing.T) {
 	for registry, want := range map[switchover.Registry]string{
 		switchover.RegistryComplete: "The next node may be replaced: b:1.",
 		switchover.RegistrySyncing:  "Do not replace the next node yet:\n  a:1: it is syncing",
-		"":                          "check each with nactor ready", // the previous release
 	} {
 		e := upgradeStatus(switchover.Waiting, switchover.V1, replaced, java)
 		e.WaitsFor = []string{"a:1 is not ready: b:1 runs 1.4.8"}
-		if registry != "" {
-			standings := map[string]switchover.Standing{"a:1": {Registry: registry}, "b:1": {Registry: switchover.RegistrySource}}
-			e.Progress = e.Assess(switchover.Evidence{Coordinator: "a:1", Standings: standings})
-		}
+		standings := map[string]switchover.Standing{"a:1": {Registry: registry}, "b:1": {Registry: switchover.RegistrySource}}
+		e.Progress = e.Assess(switchover.Evidence{Coordinator: "a:1", Standings: standings})
 		_, stdout, stderr := runCLI("upgrade", "status", "--server", startStatusServer(t, e).addr())
 		for _, text := range []string{want, "#...............]  1 of 2 nodes replaced", "[>] replace", "[ ] turn off double write"} {
 			if !strings.Contains(stdout, text) || strings.Contains(stdout, "not ready") {

@@ -77,8 +77,7 @@ func except(list, others []string) []string {
 // voters are the raft addresses at which a node will go on voting.
 type voters struct{ java, witnesses []string }
 
-// recruitMessage is in a witness's response to a request that it does not serve. A node of 0.4.0 adds
-// only those witnesses to the group that send it.
+// recruitMessage is in a witness's response to a request that it does not serve.
 const recruitMessage = "this is a Nactor node, which keeps the quorum when it stops"
 
 func (v voters) areMajorityOf(peers []string) bool {

@@ -19,8 +19,7 @@ import (
 	"nactor/internal/sys/errno"
 )
 
-// StorePath is where a Nactor node reports its [mixed.StoreState]. Builds from before the first release
-// lack this endpoint.
+// StorePath is where a Nactor node reports its [mixed.StoreState].
 const StorePath = "/v1/core/cluster/store"
 
 // probeAll probes the addresses in parallel. It records whether there are Java nodes: a slow one may
@@ -144,7 +143,7 @@ func (o *Observer) isFilled(ctx context.Context, address string) bool {
 	return err == nil && !o.Client.RejectsQueries(s)
 }
 
-// FetchStoreState returns a Nactor node's store state, or "" if the node lacks that endpoint.
+// FetchStoreState returns a Nactor node's store state, or "" if the node is no Nactor node, or cannot tell.
 func FetchStoreState(ctx context.Context, client *http.Client, address string) (mixed.StoreState, error) {
 	body, err := nacosclient.New(address, nacosclient.Options{HTTP: client, ContextPath: settings.ContextPath}).Get(ctx, StorePath, nil)
 	if _, unreachable := errors.AsType[*nacosclient.TransportError](err); unreachable {
