@@ -202,7 +202,8 @@ func (r *request) servicesToSync() []naming.Key {
 	keys := make([]naming.Key, len(identities))
 	for i, identity := range identities {
 		var ok bool
-		if keys[i], ok = naming.ParseIdentity(identity); !ok {
+		keys[i], ok = naming.ParseIdentity(identity)
+		if !ok {
 			r.setErr(errdefs.Invalid("services has %q, want namespace@@group@@name", echo([]byte(identity))))
 			return nil
 		}

@@ -162,7 +162,8 @@ func (c *Clients) Run(ctx context.Context) {
 		select {
 		case <-t.C:
 			wasStale := stale
-			if stale = c.cfg.Views.Stale(); stale {
+			stale = c.cfg.Views.Stale()
+			if stale {
 				continue // it says nothing about the registry
 			}
 			stamp := 1 + c.cfg.Views.ClusterChanges()

@@ -110,7 +110,8 @@ func (g *ServiceGrain) leave(m *leave) {
 		m.done()
 		return
 	}
-	if g.leaving = m; g.commit == nil {
+	g.leaving = m
+	if g.commit == nil {
 		g.relinquish()
 	}
 }

@@ -144,7 +144,8 @@ func (r *Store) NameSuccessor(successors []string) error {
 		}
 		self := []byte(r.id.Store)
 		request := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self}}
-		if err = r.transport.TimeoutNow(id, raft.ServerAddress(peers[i].Addr), request, new(raft.TimeoutNowResponse)); err == nil {
+		err = r.transport.TimeoutNow(id, raft.ServerAddress(peers[i].Addr), request, new(raft.TimeoutNowResponse))
+		if err == nil {
 			r.progress.successorNamed.Store(term)
 			r.opt.Logger.Warn("this node's store makes no progress: handing over leadership", "to", id, "address", peers[i].Addr)
 			return nil

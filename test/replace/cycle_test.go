@@ -145,7 +145,8 @@ func (c *cycle) run(rounds ...string) {
 			c.step(n, ways[i%len(ways)])
 		}
 		c.endRound("after "+round, func() {
-			if c.switched = ways[0] == "upgrade" || ways[0] == "replace"; c.switched {
+			c.switched = ways[0] == "upgrade" || ways[0] == "replace"
+			if c.switched {
 				c.awaitSwitch()
 			}
 		})

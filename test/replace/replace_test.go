@@ -164,7 +164,8 @@ func deprioritizeStartup(ctx context.Context, n *javatest.Node) {
 			return
 		}
 		if java == nil {
-			if java, _ = machine.FindJava(n.Home); java != nil {
+			java, _ = machine.FindJava(n.Home)
+			if java != nil {
 				setNice("10")
 				lowUntil = time.Now().Add(lowPriorityLimit)
 			}

@@ -19,11 +19,13 @@ import (
 
 func (n *Node) openPorts(context.Context) (err error) {
 	n.cleanup(n.ports.close)
-	if n.ports.http, err = n.listen("HTTP", "server.port", n.cfg.Port, n.cfg.HTTP); err != nil {
+	n.ports.http, err = n.listen("HTTP", "server.port", n.cfg.Port, n.cfg.HTTP)
+	if err != nil {
 		return err
 	}
 	if port := n.cfg.ConsolePort; port != 0 {
-		if n.ports.console, err = n.listen("the v3 console API", "nactor.http.console-port", port, n.cfg.HTTP); err != nil {
+		n.ports.console, err = n.listen("the v3 console API", "nactor.http.console-port", port, n.cfg.HTTP)
+		if err != nil {
 			return err
 		}
 	}

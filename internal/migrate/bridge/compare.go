@@ -94,7 +94,8 @@ func (c *comparer) list(ctx context.Context, also []string) (err error) {
 		c.listing = l
 		return nil
 	}
-	if l.namespaces, err = c.api.Namespaces(ctx); err != nil {
+	l.namespaces, err = c.api.Namespaces(ctx)
+	if err != nil {
 		return fmt.Errorf("list the namespaces of the remote server: %w", err)
 	}
 	names := slices.Concat([]string{""}, also, c.discovery.Namespaces, c.settings.Namespaces, c.cfg.Views.Namespaces())

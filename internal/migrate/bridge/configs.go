@@ -171,7 +171,8 @@ func (c *comparer) inspectConfig(ctx context.Context, s subject) ([]*object, err
 		}
 		objects = append(objects, o)
 		if v == configs.Main {
-			if o.Absence, err = c.configAbsence(k, o.State, remote); err != nil {
+			o.Absence, err = c.configAbsence(k, o.State, remote)
+			if err != nil {
 				return nil, err
 			}
 			continue

@@ -107,7 +107,8 @@ func (y *syncer) reconcile(ctx context.Context, s subject) (differences []Differ
 func (y *syncer) withdrawalsLast(objects []*object) []*object {
 	var first, last []*object
 	for _, o := range objects {
-		if o.withdrawal = o.kind == KindInstance && !getsCalls(y.baseline.get(o.subject, o.part).Base, o.State); o.withdrawal {
+		o.withdrawal = o.kind == KindInstance && !getsCalls(y.baseline.get(o.subject, o.part).Base, o.State)
+		if o.withdrawal {
 			last = append(last, o)
 		} else {
 			first = append(first, o)

@@ -72,7 +72,8 @@ func (b *Bridge) Status(leader string) (Status, error) {
 	if settings.TakeOver {
 		out.RegistrationsProblem = b.registrationsProblem()
 	}
-	if out.Conflicts, err = readConflicts(b.cfg.Documents, settings); err != nil {
+	out.Conflicts, err = readConflicts(b.cfg.Documents, settings)
+	if err != nil {
 		return out, err
 	}
 	for key := range b.cfg.Views.Services("") {
@@ -196,10 +197,12 @@ func (b *Bridge) probe(ctx context.Context, settings Settings) (*session, error)
 			return nil, errdefs.Invalid("%v", err)
 		}
 		for range 2 { // a cached token may have become invalid
-			if err = s.server.Handshake(ctx); err != nil {
+			err = s.server.Handshake(ctx)
+			if err != nil {
 				break
 			}
-			if _, err = s.server.API.Keys(ctx); !nacosclient.Denied(err) {
+			_, err = s.server.API.Keys(ctx)
+			if !nacosclient.Denied(err) {
 				break
 			}
 		}

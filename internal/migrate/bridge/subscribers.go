@@ -25,7 +25,8 @@ type subscribers map[naming.Key][]naming.Subscriber
 func (b *Bridge) readSubscribers(ctx context.Context, t *takeover) {
 	byServer := map[string][]naming.Subscription{}
 	for pause := pollInterval; wake.Sleep(ctx, pause) == nil; {
-		if pause = pollInterval; b.cfg.Role() != RoleLeader || t.frozen.Load() || t.beats.remote.Load() == nil {
+		pause = pollInterval
+		if b.cfg.Role() != RoleLeader || t.frozen.Load() || t.beats.remote.Load() == nil {
 			continue
 		}
 		start := time.Now()

@@ -38,7 +38,8 @@ var (
 func plugins(p *settings.Properties) (out []Finding) {
 	var jars []string
 	for dir := range strings.SplitSeq("plugins,"+p.Value("NACOS_EXT_PLUGIN_DIRS")+","+p.Value("loader.path"), ",") {
-		if dir = strings.TrimSpace(dir); dir != "" {
+		dir = strings.TrimSpace(dir)
+		if dir != "" {
 			jars = append(jars, findJars(fromHome(p, dir), 2)...)
 		}
 	}

@@ -121,7 +121,8 @@ func TestChangeDuringThePauseIsNoOverride(t *testing.T) {
 			own, first := Registered{}, FirstStart{DataDir: t.TempDir()}
 			own.Add(key, c.before)
 			data, err := json.Marshal(own)
-			if err = errors.Join(err, os.MkdirAll(filepath.Dir(first.path()), 0o700), first.Begin(data)); err != nil {
+			err = errors.Join(err, os.MkdirAll(filepath.Dir(first.path()), 0o700), first.Begin(data))
+			if err != nil {
 				t.Fatal(err)
 			}
 			own, _ = first.Read()

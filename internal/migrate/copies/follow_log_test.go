@@ -99,7 +99,8 @@ func TestFollowLog(t *testing.T) {
 			defer cancel()
 			var attempts []string
 			FollowLog(ctx, log, tt.registered, listed, func(_ context.Context, key naming.Key, in *naming.Instance) error {
-				if attempts = append(attempts, fmt.Sprint(key.Name, " ", in.Port)); len(attempts) == 1 {
+				attempts = append(attempts, fmt.Sprint(key.Name, " ", in.Port))
+				if len(attempts) == 1 {
 					return errors.New("unavailable")
 				}
 				return nil

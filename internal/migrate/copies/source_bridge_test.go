@@ -30,7 +30,8 @@ func (b *fakeBridge) Registered(naming.Key, *naming.Instance) []*naming.Instance
 func takeoverOf(bridge *fakeBridge, listed ...*naming.Instance) (*Adopter, *recorder) {
 	r := &recorder{view: &naming.View{}}
 	for i, in := range listed {
-		if in = new(*in); in.Ephemeral {
+		in = new(*in)
+		if in.Ephemeral {
 			in.Client = naming.MirrorClient("here")
 		}
 		if len(listed) > 1 {

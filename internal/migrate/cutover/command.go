@@ -98,7 +98,8 @@ func (c *command) open(ctx context.Context, o Options) (unlock func(), err error
 	if !locked {
 		return nil, cmp.Or(err, fmt.Errorf("another nactor upgrade command is running in %s: wait for it, or interrupt it", c.Home))
 	}
-	if c.plan, err = loadPlan(c.Home); err != nil {
+	c.plan, err = loadPlan(c.Home)
+	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
 	if c.plan.Phase != noPlan {

@@ -186,7 +186,8 @@ func (p *peers) call(ctx context.Context, i int, path string, in, out any) error
 		return errors.Unwrap(err) // without the URL
 	}
 	defer resp.Body.Close()
-	if body, err = io.ReadAll(resp.Body); err != nil {
+	body, err = io.ReadAll(resp.Body)
+	if err != nil {
 		return err
 	}
 	if resp.StatusCode != http.StatusOK {

@@ -75,7 +75,8 @@ func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *b
 				return err
 			}
 		}
-		if b.Services, err = readChanges(ctx, java, listed, copied); err != nil {
+		b.Services, err = readChanges(ctx, java, listed, copied)
+		if err != nil {
 			return err
 		}
 		if number == 0 {
@@ -128,7 +129,8 @@ func awaitSubset(ctx context.Context, theirs, ours lister, listed nacosclient.Li
 			return nil
 		}
 		_ = wake.Sleep(ctx, time.Second) // the listing fails then
-		if listed, err = ours(ctx); err != nil {
+		listed, err = ours(ctx)
+		if err != nil {
 			return err
 		}
 	}

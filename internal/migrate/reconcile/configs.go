@@ -52,7 +52,8 @@ func Configs(ctx context.Context, from Source, to Target) (_ Outcome, err error)
 	p := pass{to: to}
 	extra := map[backup.Kind]map[string]existing{}
 	for _, kind := range []backup.Kind{backup.Namespaces, backup.Configs} {
-		if extra[kind], err = list(ctx, to, kind); err != nil {
+		extra[kind], err = list(ctx, to, kind)
+		if err != nil {
 			return p.Outcome, err
 		}
 		if err := p.copy(ctx, kind, from.Contents(ctx, kind), extra[kind]); err != nil {

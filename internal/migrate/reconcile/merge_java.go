@@ -42,7 +42,8 @@ func (m *Merger) discardIfUnsecured(it *item, w nacosclient.Origin) bool {
 func (m *Merger) readTables(ctx context.Context) (err error) {
 	now := m.readAt
 	if !now.After(m.Secured) {
-		if now, _, err = m.Java.Clock(ctx); err != nil {
+		now, _, err = m.Java.Clock(ctx)
+		if err != nil {
 			return err
 		}
 	}
@@ -141,7 +142,8 @@ func (m *Merger) recover(ctx context.Context, it *item, lost, by nacosclient.Con
 	if o == nil {
 		o = it.id.name()
 	}
-	if o.Config.Content, err = m.Java.ContentBefore(ctx, by); err != nil {
+	o.Config.Content, err = m.Java.ContentBefore(ctx, by)
+	if err != nil {
 		return err
 	}
 	it.incoming = &javaChange{object: o}

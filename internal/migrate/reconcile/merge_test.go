@@ -129,7 +129,8 @@ func TestMerger(t *testing.T) {
 					case "merge":
 						err = m.Merge(t.Context())
 					case "finish":
-						if err = m.Finish(t.Context()); describe(t, java) != c.want {
+						err = m.Finish(t.Context())
+						if describe(t, java) != c.want {
 							t.Errorf("Java would lead with %q, want %q", describe(t, java), c.want)
 						}
 					}

@@ -74,7 +74,8 @@ func newEmbeddedRig(t *distrosim.T, during func(g *embeddedRig, merge int32)) *e
 			StoreWritten: func(string) (time.Time, bool) { return stopped, true },
 			FindJava:     func(string) (*machine.Process, error) { return process, nil },
 			Signal: func(_ int, s syscall.Signal) error {
-				if g.signal = s; s == syscall.SIGKILL {
+				g.signal = s
+				if s == syscall.SIGKILL {
 					process = nil
 				} else if s == machine.Suspend && g.onSuspend != nil {
 					g.onSuspend()

@@ -49,7 +49,8 @@ const usualListingLag = time.Second
 // begin compares all services with their files, while clients keep writing.
 func (s *finalSync) begin(ctx context.Context) (err error) {
 	s.written, s.kept = map[naming.Key]bool{}, map[naming.Key]bool{}
-	if s.files, err = distro.ScanFiles(s.home); err != nil {
+	s.files, err = distro.ScanFiles(s.home)
+	if err != nil {
 		return err
 	}
 	for _, k := range s.files.Changed(s.files.Before(time.Now().Add(-listingLag), s.home)) {
@@ -83,7 +84,8 @@ func (s *finalSync) begin(ctx context.Context) (err error) {
 // catchUp copies what has changed, so that little is left for [finalSync.finish].
 func (s *finalSync) catchUp(ctx context.Context) error {
 	err := retryWhileProgressing(ctx, func(ctx context.Context) (err error) {
-		if s.ephemeral, err = ephemeralLists(ctx, s.java); err != nil {
+		s.ephemeral, err = ephemeralLists(ctx, s.java)
+		if err != nil {
 			return err
 		}
 		return s.syncLists(ctx)
@@ -213,7 +215,8 @@ func (s *finalSync) changedLists(ctx context.Context) (keys []naming.Key, java a
 	read.Go(func() (err error) { java, err = ephemeralLists(ctx, s.java); return err })
 	mirrors := make([]api.Lists, len(s.nactor))
 	err = s.onEachNode(func(i int) (err error) { mirrors[i], err = ephemeralLists(ctx, s.nactor[i]); return err })
-	if err = cmp.Or(read.Wait(), err); err != nil {
+	err = cmp.Or(read.Wait(), err)
+	if err != nil {
 		return nil, nil, err
 	}
 	for _, other := range append(mirrors, s.ephemeral) {

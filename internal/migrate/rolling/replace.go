@@ -273,7 +273,8 @@ func (r *replacement) install(ctx context.Context) (string, error) {
 	archived := ""
 	if r.JavaProc != nil {
 		var err error
-		if archived, err = r.archiveStore(ctx); err != nil {
+		archived, err = r.archiveStore(ctx)
+		if err != nil {
 			return "", err
 		}
 	}

@@ -107,13 +107,15 @@ func (r *replacement) awaitConfigs(ctx context.Context, java, nactor *api.Client
 	}
 	compare := func() (stale string, err error) {
 		last := r.copiedRevision
-		if r.copiedRevision, err = java.Revision(ctx); err != nil {
+		r.copiedRevision, err = java.Revision(ctx)
+		if err != nil {
 			return "", err
 		}
 		if last != "" && last != r.copiedRevision {
 			r.warn(r.holdBusyConfigs(ctx))
 		}
-		if stale, err = backup.FindDifference(nactor.Contents(ctx, backup.Configs), counted); stale != "" {
+		stale, err = backup.FindDifference(nactor.Contents(ctx, backup.Configs), counted)
+		if stale != "" {
 			return "config " + stale, nil
 		}
 		if err != nil {

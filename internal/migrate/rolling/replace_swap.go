@@ -24,7 +24,8 @@ func (r *replacement) swapServers(ctx context.Context) (result string, err error
 	downtime := watchDowntime(ctx, r.newClient(r.Address(), api.Options{Timeout: time.Second, Token: r.Token}))
 	defer func() { result += fmt.Sprintf("; this node was unavailable for %.1f s", downtime().Seconds()) }()
 	defer func() { r.warn(javahome.WithdrawRestart(r.Home)) }()
-	if result, err = r.retireJava(ctx); err != nil {
+	result, err = r.retireJava(ctx)
+	if err != nil {
 		return "", err
 	}
 	if !r.Launched() {

@@ -215,7 +215,8 @@ func (r *rollback) removeMember(ctx context.Context, address string) error {
 	var err error
 	timeoutErr := wake.Retry(wait, time.Second, func() error {
 		var retry bool
-		if retry, err = r.Env.RemoveMember(wait, via.Client, r.Self); retry {
+		retry, err = r.Env.RemoveMember(wait, via.Client, r.Self)
+		if retry {
 			return err // it has just exited, and the others have not noticed yet
 		}
 		return nil

@@ -103,12 +103,14 @@ func (r *rollback) startJava(ctx context.Context) (string, error) {
 	joinedAll := make(chan struct{})
 	if len(r.others) > 0 {
 		joinWG.Go(func() {
-			if gateErr = r.openGate(wait); gateErr != nil {
+			gateErr = r.openGate(wait)
+			if gateErr != nil {
 				stopWaiting()
 			}
 		})
 		joinWG.Go(func() { // a node that is missing from a raft group waits for it before it listens
-			if joinErr = r.allNodes().JoinRaft(wait, r.Self); joinErr == nil {
+			joinErr = r.allNodes().JoinRaft(wait, r.Self)
+			if joinErr == nil {
 				close(joinedAll)
 			}
 		})

@@ -145,7 +145,8 @@ func (r *rollback) serve(ctx context.Context) error {
 		if err == nil {
 			_, err = r.clientFor(r.Address()).Get(ctx, "/v1/ns/instance/list", url.Values{"serviceName": {"any"}})
 		}
-		if r.javaServes = err == nil; !r.javaServes {
+		r.javaServes = err == nil
+		if !r.javaServes {
 			return err
 		}
 		return distro.OpenGate(r.Home)

@@ -59,7 +59,8 @@ func (n *localNode) rescueConfigs(ctx context.Context) (nactorLeads bool) {
 		trace := javahome.TraceEnd(n.JavaLog(javahome.TraceFile))
 		err = n.adminClient(nactor).setLead(ctx, "nactor")
 		_ = n.Env.Signal(n.JavaProc.PID, machine.Suspend) // it may have exited
-		if nactorLeads, _ = n.nactorLeads(ctx); !nactorLeads {
+		nactorLeads, _ = n.nactorLeads(ctx)
+		if !nactorLeads {
 			return false
 		}
 		late = trace.Written()

@@ -97,10 +97,12 @@ func isExecStop() bool { return os.Getenv("SERVICE_RESULT")+os.Getenv("MAINPID")
 
 // findJavaToStop finds the home and its Java process, and checks that this user may signal it.
 func (r *replacement) findJavaToStop() (err error) {
-	if r.Home, err = settings.FindHome(r.Home); err != nil {
+	r.Home, err = settings.FindHome(r.Home)
+	if err != nil {
 		return &machine.UsageError{Err: err}
 	}
-	if r.JavaProc, err = r.Env.FindJava(r.Home); err != nil {
+	r.JavaProc, err = r.Env.FindJava(r.Home)
+	if err != nil {
 		return err
 	}
 	if r.JavaProc == nil {

@@ -44,7 +44,8 @@ func CheckStop(ctx context.Context, o machine.Options) error {
 // the server does not tell, it returns an error only if a Java node runs. A server that does not listen
 // serves nobody, and may be stopped.
 func (n *localNode) seesJava(ctx context.Context) (_ bool, err error) {
-	if n.Home, err = settings.FindHome(n.Home); err != nil {
+	n.Home, err = settings.FindHome(n.Home)
+	if err != nil {
 		return false, nil
 	}
 	address, err := n.Env.ServerAddress((&settings.Config{Home: n.Home}).DataDir())

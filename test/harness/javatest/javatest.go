@@ -342,7 +342,8 @@ func (n *Node) signal(s syscall.Signal) {
 	n.t.Helper()
 	var errs []error
 	java, err := machine.FindJava(n.Home)
-	if errs = append(errs, err); java != nil {
+	errs = append(errs, err)
+	if java != nil {
 		errs = append(errs, proctest.Signal(java.PID, s))
 	}
 	if pid := n.Successor(); pid != 0 {

@@ -119,7 +119,8 @@ func (c *Client) Judge(o Observation, m *Memory) (rule Rule, write int) {
 	shown, timely := c.explain(o.Instances, called, nil, o.From)
 	if !timely {
 		var ok bool
-		if shown, ok = c.explain(o.Instances, called, nil, -Never); !ok {
+		shown, ok = c.explain(o.Instances, called, nil, -Never)
+		if !ok {
 			return Unrequested, -1
 		}
 	}

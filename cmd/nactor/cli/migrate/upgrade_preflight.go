@@ -119,7 +119,8 @@ func inspectHome(home string, findJava func(home string) (*machine.Process, erro
 	if home == "" {
 		return h, nil
 	}
-	if home, err = homedir.Find(home); err != nil {
+	home, err = homedir.Find(home)
+	if err != nil {
 		return h, err
 	}
 	java, err := findJava(home)

@@ -92,7 +92,8 @@ func TestUpgradeStatus(t *testing.T) {
 	}
 	closed := upgradeStatus(switchover.Closed, switchover.V2, member("a:1", "alive", false))
 	u.status.Store(&closed)
-	if code, stdout, _ = runCLI("upgrade", "status", "--server", u.addr()); code != 0 || strings.Contains(stdout, "replaced\n") || !strings.Contains(stdout, "there is nothing to do") {
+	code, stdout, _ = runCLI("upgrade", "status", "--server", u.addr())
+	if code != 0 || strings.Contains(stdout, "replaced\n") || !strings.Contains(stdout, "there is nothing to do") {
 		t.Error(code, stdout)
 	}
 }
@@ -112,7 +113,8 @@ func TestUpgradeWait(t *testing.T) {
 		}
 		u.status.Store(&done)
 	}()
-	if code, stdout, stderr = runCLI(append(wait, "1m")...); code != 0 || !strings.Contains(stdout, "done") {
+	code, stdout, stderr = runCLI(append(wait, "1m")...)
+	if code != 0 || !strings.Contains(stdout, "done") {
 		t.Error(code, stdout, stderr)
 	}
 }

@@ -129,7 +129,8 @@ func (s *Server) Handshake(ctx context.Context) error {
 		return err
 	}
 	if err != nil {
-		if state, err = s.State(ctx); err != nil {
+		state, err = s.State(ctx)
+		if err != nil {
 			return err
 		}
 	}

@@ -5,8 +5,9 @@ import "nactor/internal/naming"
 // In a hand-over the remote gets the overrides, and operators go on editing there. This cluster still pushes
 // to the 1.x clients that have left, so an outdated override here would undo the remote's push.
 
-// baseline has an instance's last values on the remote that no local override altered, or nil.
-type baseline struct {
+// agreedValues are the last values in which both sides have listed an instance alike. A field is nil if
+// they never have.
+type agreedValues struct {
 	weight   *float64
 	metadata *naming.Metadata
 }
@@ -20,24 +21,29 @@ func (s *Service) hiddenEdit(r *remoteInstance, view *naming.View) (patch naming
 	return patch, moved && (patch.Weight != nil || patch.Metadata != nil)
 }
 
-// observe updates the baseline of a remote instance, and returns the edits since then that an override hides.
-func (s *Service) observe(r *naming.Instance, view *naming.View) (patch naming.Patch) {
-	override := view.Overrides[r.Addr()]
-	here, agreed := override.Apply(r), s.agreed[hostOf(r)]
-	patch.Addr = r.Addr()
-	if here.Weight == r.Weight {
-		agreed.weight = &r.Weight
-	} else if agreed.weight != nil && *agreed.weight != r.Weight {
-		patch.Weight = &r.Weight
+// observe compares a remote instance with what this cluster would list for it. Where the two are equal, it
+// records the agreed value. Where they differ, a local override hides the remote's value; if that value is no
+// longer the agreed one, an operator has edited it on the remote, and the returned patch has the edit.
+func (s *Service) observe(remote *naming.Instance, view *naming.View) (patch naming.Patch) {
+	override := view.Overrides[remote.Addr()]
+	local := override.Apply(remote)
+	agreed := s.agreed[hostOf(remote)]
+	patch.Addr = remote.Addr()
+	if local.Weight == remote.Weight {
+		agreed.weight = &remote.Weight
+	} else if agreed.weight != nil && *agreed.weight != remote.Weight {
+		patch.Weight = &remote.Weight
 	}
-	if here.Metadata.Equal(r.Metadata) {
-		agreed.metadata = &r.Metadata
-	} else if agreed.metadata != nil && !agreed.metadata.Equal(r.Metadata) {
-		patch.Metadata = new(r.Metadata.Without(r.Metadata.Without(override.Metadata))) // only the override's keys
+	if local.Metadata.Equal(remote.Metadata) {
+		agreed.metadata = &remote.Metadata
+	} else if agreed.metadata != nil && !agreed.metadata.Equal(remote.Metadata) {
+		// The keys that the override lacks are the application's own, so the patch leaves them out.
+		applications := remote.Metadata.Without(override.Metadata)
+		patch.Metadata = new(remote.Metadata.Without(applications))
 	}
 	if s.agreed == nil {
-		s.agreed = map[host]baseline{}
+		s.agreed = map[host]agreedValues{}
 	}
-	s.agreed[hostOf(r)] = agreed
+	s.agreed[hostOf(remote)] = agreed
 	return patch
 }

@@ -68,7 +68,7 @@ type Service struct {
 	// remote.
 	unhealthySince map[host]naming.Instant
 	// agreed is filled only in a hand-over. It outlasts the listing, because lists omit offline instances.
-	agreed map[host]baseline
+	agreed map[host]agreedValues
 
 	records
 

@@ -291,7 +291,8 @@ func (n *Node) call(ctx context.Context, method, path string, query url.Values, 
 	var body []byte
 	if value != nil {
 		contentType = "application/json;charset=UTF-8"
-		if body, err = json.Marshal(value); err != nil {
+		body, err = json.Marshal(value)
+		if err != nil {
 			return nil, fmt.Errorf("%s %s: %w", method, path, err)
 		}
 	}

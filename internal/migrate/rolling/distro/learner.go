@@ -162,7 +162,8 @@ func (l *learner) receive(ctx context.Context, request string, fields []field) (
 	default:
 		err = l.appendEntries(fields)
 	}
-	if l.err = err; l.complete() {
+	l.err = err
+	if l.complete() {
 		close(l.done)
 	}
 	return []uint64{term, 1}, err

@@ -161,7 +161,8 @@ const fieldError = 99
 func responseError(resp []field) error {
 	if i := slices.IndexFunc(resp, func(f field) bool { return f.number == fieldError }); i >= 0 {
 		var err error
-		if resp, err = parseFields(resp[i].bytes); err != nil {
+		resp, err = parseFields(resp[i].bytes)
+		if err != nil {
 			return err
 		}
 	}

@@ -48,7 +48,8 @@ func TestRecordedLists(t *testing.T) {
 	if len(d[keyOf("svc-05")]) != 3 || in.IP != "10.1.5.0" || in.Port != 8080 || !in.Healthy || !in.Enabled || !in.Ephemeral || in.Weight != 1 || zone != "a" {
 		t.Errorf("read %+v", d)
 	}
-	if d, err = ParseDatums([]byte(r["lists that became empty"].Body)); err != nil || len(d) != 3 || len(d[keyOf("svc-00")]) != 0 {
+	d, err = ParseDatums([]byte(r["lists that became empty"].Body))
+	if err != nil || len(d) != 3 || len(d[keyOf("svc-00")]) != 0 {
 		t.Errorf("read %v, %v", d, err)
 	}
 	keys, err := ParseKeys([]byte(r["one list"].Body))

@@ -51,7 +51,8 @@ func (c *AccountCopier) Copy(ctx context.Context) (password string, err error) {
 	admin := c.admin
 	if want.admin() == nil {
 		if admin == nil {
-			if admin, password, err = c.chooseAdmin(ctx, have); err != nil {
+			admin, password, err = c.chooseAdmin(ctx, have)
+			if err != nil {
 				return "", err
 			}
 		}
@@ -99,7 +100,8 @@ func (c *AccountCopier) upload(ctx context.Context, want, have accounts) (err er
 		lag = accountsLag
 	}
 	for range uploadAttempts {
-		if err = c.Java.ReplaceAccounts(ctx, want.users, want.permissions, secures, lag); err == nil {
+		err = c.Java.ReplaceAccounts(ctx, want.users, want.permissions, secures, lag)
+		if err == nil {
 			break
 		}
 	}

@@ -140,10 +140,12 @@ func (dg *Downgrade) prepareHome(ctx context.Context, d *distro.Departure) error
 	// Make this node look like a Java node that is stopping: a peer of the raft group, with its current state.
 	var snapshot *distro.Snapshot
 	joinErr := dg.withLeader(ctx, "join", func(ctx context.Context, leader string) (err error) {
-		if err = dg.leave(ctx, leader, true, d); err != nil {
+		err = dg.leave(ctx, leader, true, d)
+		if err != nil {
 			return err
 		}
-		if snapshot, err = dg.Witness.CopyLog(ctx, leader, dg.raftAddress(), store); err != nil || !d.Seated {
+		snapshot, err = dg.Witness.CopyLog(ctx, leader, dg.raftAddress(), store)
+		if err != nil || !d.Seated {
 			return err
 		}
 		// Another node may have been releasing the seat just when this one found it.

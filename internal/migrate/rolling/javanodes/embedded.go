@@ -95,7 +95,8 @@ func (fb *Failback) MergeEmbedded(ctx context.Context) error {
 func (fb *Failback) merge(ctx context.Context, e *embeddedFill) (err error) {
 	locked := false
 	if fb.SharesAccounts {
-		if locked, err = e.accounts.Locked(ctx); err != nil {
+		locked, err = e.accounts.Locked(ctx)
+		if err != nil {
 			return err
 		}
 	}

@@ -178,7 +178,8 @@ func (fb *Failback) giveLeadToJava(ctx context.Context, request *failbackRequest
 	case len(t.java.Nodes) == 0:
 		err = errdefs.Invalid("no Java node responds at the listed addresses: start one first")
 	default:
-		if err = t.run(ctx); err != nil {
+		err = t.run(ctx)
+		if err != nil {
 			err = errdefs.Unavailable("hand the lead to the Java nodes: %w", err)
 		}
 	}
@@ -229,18 +230,21 @@ func (t *transfer) run(parent context.Context) error {
 	f := &filler{fb: fb, java: t.java, ownData: ownData}
 	err := f.copyAll(ctx)
 	for err == nil {
-		if err = t.awaitRequest(ctx); err == nil {
+		err = t.awaitRequest(ctx)
+		if err == nil {
 			err = f.catchUp(ctx)
 		}
 		if err == nil && t.requestEnded() { // another catchUp would outlast the next request too
-			if err = t.awaitRequest(ctx); err == nil {
+			err = t.awaitRequest(ctx)
+			if err == nil {
 				err = f.keepUp(ctx)
 			}
 		}
 		if err != nil {
 			break
 		}
-		if err = t.finish(parent, ctx, f); !errors.Is(err, errTooSlow) {
+		err = t.finish(parent, ctx, f)
+		if !errors.Is(err, errTooSlow) {
 			break
 		}
 		fb.Logger.Info("the handover to the Java nodes is delayed; retrying", "err", err)

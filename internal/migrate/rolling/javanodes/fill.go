@@ -65,7 +65,8 @@ func (f *filler) copyAll(ctx context.Context) error {
 // copyServices copies all persistent services.
 func (f *filler) copyServices(ctx context.Context) (err error) {
 	fb := f.fb
-	if f.restorer, err = f.java.NewRestorer(ctx); err != nil {
+	f.restorer, err = f.java.NewRestorer(ctx)
+	if err != nil {
 		return err
 	}
 	if base := fb.base.Load(); base != nil && f.ownData {
@@ -278,7 +279,8 @@ func (f *filler) verify(ctx context.Context) error {
 		}
 		lists := f.ephemeral(differing)
 		maps.DeleteFunc(lists, func(k naming.Key, _ []distro.Instance) bool { return !f.restorer.Has(k) && len(f.sent[k]) == 0 })
-		if err = f.send(ctx, lists); err == nil {
+		err = f.send(ctx, lists)
+		if err == nil {
 			err = wake.Sleep(ctx, delay)
 		}
 		if err != nil {

@@ -240,7 +240,8 @@ func leaveRaft(ctx context.Context, remaining []string, last string, keepLast bo
 				continue
 			}
 			staying = append(staying, raftAddr(node))
-			if leaving, err = group.ensurePeer(ctx, name, node); err != nil { // it may be needed for the quorum
+			leaving, err = group.ensurePeer(ctx, name, node)
+			if err != nil { // it may be needed for the quorum
 				return err
 			}
 		}

@@ -196,7 +196,8 @@ func (c *Cluster) repairPersistent(ctx context.Context, suspects []naming.Key) (
 			break
 		}
 		release, holdErr := c.Hold(ctx, distro.RejectSettings)
-		if err = holdErr; err == nil {
+		err = holdErr
+		if err == nil {
 			err = wake.Sleep(ctx, applyDelay) // writes that have begun go first
 		}
 		if err == nil {

@@ -217,7 +217,8 @@ func (c *Cluster) mergeChanges(ctx context.Context, known, all distro.Datums, cu
 			return err
 		}
 		for k, list := range late {
-			if late[k] = distro.Merge(known[k], list, remote[k]); distro.Checksum(late[k]) == distro.Checksum(remote[k]) {
+			late[k] = distro.Merge(known[k], list, remote[k])
+			if distro.Checksum(late[k]) == distro.Checksum(remote[k]) {
 				delete(late, k) // sending it could only undo a write
 			}
 		}
@@ -296,7 +297,8 @@ func (c *Cluster) ReplicateInstances(ctx context.Context) error {
 		var lists nacosclient.Lists
 		var ephemeral distro.Datums
 		if err := retry(ctx, "list the services of "+address, func() (err error) {
-			if lists, err = c.Client.Node(address).Lists(ctx); err == nil {
+			lists, err = c.Client.Node(address).Lists(ctx)
+			if err == nil {
 				ephemeral, err = c.Client.Node(address).Datums(ctx)
 			}
 			return err

@@ -63,7 +63,8 @@ func (c *Cluster) ShareNewServices(ctx context.Context, owners ...string) {
 					_ = c.share(ctx, owner, k) // or in the next round
 				}
 			}
-			if before = now; start.After(end) || wake.Sleep(ctx, pause) != nil {
+			before = now
+			if start.After(end) || wake.Sleep(ctx, pause) != nil {
 				return nil
 			}
 		}
@@ -102,7 +103,8 @@ func (c *Cluster) share(ctx context.Context, owner string, k naming.Key) (err er
 		if err := cmp.Or(holdErr, wake.Sleep(ctx, applyDelay)); err != nil { // writes that have begun go first
 			return err
 		}
-		if s, err = node.Settings(ctx, k); err != nil || s == nil {
+		s, err = node.Settings(ctx, k)
+		if err != nil || s == nil {
 			return err
 		}
 	}

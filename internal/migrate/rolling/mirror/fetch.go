@@ -137,7 +137,8 @@ func (r *Reconciler) SyncServices(ctx context.Context, keys []naming.Key) error 
 		for _, key := range keys {
 			syncer.Mirror.MarkDeleted(key)
 		}
-		if err = syncer.FetchAll(ctx, keys); err == nil {
+		err = syncer.FetchAll(ctx, keys)
+		if err == nil {
 			err = r.reconcileKeys(ctx, syncer.Mirror, keys)
 		}
 	}

@@ -132,7 +132,8 @@ func (r *Reconciler) reconcileKeys(ctx context.Context, m *Mirror, keys []naming
 		}
 		_, err := reconcile.Services(ctx, follower{r}, batch, func(key naming.Key) (want, have *naming.View) { return r.views(m, key) })
 		r.reconciling.unlock(batch)
-		if firstErr = cmp.Or(firstErr, err); err == nil {
+		firstErr = cmp.Or(firstErr, err)
+		if err == nil {
 			done += len(batch)
 			progress.Report(ctx, "storing the services of the Java nodes", done, len(keys))
 		}

@@ -310,7 +310,8 @@ func (f *Syncer) fetchLists(ctx context.Context, keys []naming.Key) error {
 
 func (f *Syncer) fetchListsFrom(ctx context.Context, node string, keys []naming.Key) error {
 	mark := f.Mirror.mark()
-	if keys = slices.DeleteFunc(keys, f.Unpushed); len(keys) == 0 {
+	keys = slices.DeleteFunc(keys, f.Unpushed)
+	if len(keys) == 0 {
 		return nil
 	}
 	d, err := f.Client.Node(node).Datum(ctx, keys...)
@@ -324,10 +325,12 @@ func (f *Syncer) fetchListsFrom(ctx context.Context, node string, keys []naming.
 func (f *Syncer) Fetch(ctx context.Context, k naming.Key) error {
 	err := errNoJavaNodes
 	for _, node := range f.Nodes(k) {
-		if err = f.fetchListsFrom(ctx, node, []naming.Key{k}); err != nil {
+		err = f.fetchListsFrom(ctx, node, []naming.Key{k})
+		if err != nil {
 			continue
 		}
-		if err = f.fetchPersistent(ctx, node, k); err == nil {
+		err = f.fetchPersistent(ctx, node, k)
+		if err == nil {
 			break
 		}
 	}
