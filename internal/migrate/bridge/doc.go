@@ -5,6 +5,7 @@
 //	services     sync rules for services
 //	merge        sync rules for durable objects
 //	nacos        client of the remote
+//	handover     the command that moves all clients to the remote
 //
 // A local instance that the bridge registers on the remote is a copy. A remote instance that it
 // registers locally is a mirrored instance. Two nodes at a time register the copies, so that none
@@ -13,5 +14,5 @@
 // compare.go reads both sides, syncer.go schedules, and reconcile.go writes. offline.go syncs the
 // offline state of ephemeral instances. takeover.go, registrations.go and stopped.go serve a takeover.
 //
-// Imports: its subpackages, configs, backup/server, naming.
+// Imports: the first three subpackages, copies, configs, backup/server, naming.
 package bridge

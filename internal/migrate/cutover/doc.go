@@ -8,7 +8,10 @@
 //     installs the staged store. All stores are equal, so any majority serves.
 //
 // A machine that misses the decision keeps what it has staged. Its next run learns the outcome from
-// the other machines. plan.go has the phases that a home goes through, and resume.go what a command
-// does in each. docs/adr/0023-cutover.md shows both tables, and has the reasons.
-// Package machine manages the local server and its installation.
+// the other machines. plan.go has the phases that a home goes through, resume.go what a command
+// does in each, and resume_return.go what the steps of a return decide. docs/adr/0023-cutover.md shows
+// the three tables, and has the reasons.
+//
+// Package machine manages the local server and its installation, and package copies the instances whose
+// clients have yet to move. storage.go has what the caller provides of Nactor's server.
 package cutover
