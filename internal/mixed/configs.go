@@ -10,7 +10,7 @@ import (
 
 // GuardConfigs wraps the embedded config store, to reject writes that Java nodes would miss. That is
 // the case while the last Java node is down and may return with its old configs, and while the Java
-// nodes are about to take over the lead.
+// nodes are about to take the lead.
 func (v *View) GuardConfigs(store configs.Store) configs.Store { return guardedConfigs{store, v} }
 
 type guardedConfigs struct {

@@ -120,7 +120,7 @@ func TestDecide(t *testing.T) {
 			want: Decision{Next: &Lead{Cause: "Nactor nodes have replaced the Java nodes"}},
 		},
 		{
-			rule: "a returning Java node leads again, after a handover",
+			rule: "a returning Java node leads again, after a failback",
 			lead: nactorLeads, rounds: []round{{Down}, {Java}, {Java}},
 			want: failback,
 		},
@@ -139,20 +139,20 @@ func TestDecide(t *testing.T) {
 			lead: nactorLeads, rounds: []round{{Java}, {Unresponsive}, {Java}},
 		},
 		{
-			rule: "a Java node that has stopped again gets no handover",
+			rule: "a Java node that has stopped again gets no failback",
 			lead: nactorLeads, rounds: []round{{Down}, {Java}, {Down}},
 		},
 		{
-			rule: "a restart needs no handover while Java nodes lead",
+			rule: "a restart needs no failback while Java nodes lead",
 			lead: javaLeads, rounds: []round{{Down}, {Java}},
 		},
 		{
-			rule: "only the raft leader runs the handover, but all nodes wait for it",
+			rule: "only the raft leader runs the failback, but all nodes wait for it",
 			lead: nactorLeads, given: follower, rounds: []round{{Down}, {Java}},
 			want: Decision{FailbackDue: true},
 		},
 		{
-			rule: "no node waits for a handover once double write is closed",
+			rule: "no node waits for a failback once double write is closed",
 			lead: nactorLeads, given: func(f *Facts) { f.DoubleWriteClosed = true }, rounds: []round{{Down}, {Java}},
 			want: Decision{StartFailback: true},
 		},
@@ -184,7 +184,7 @@ func TestDecide(t *testing.T) {
 }
 
 func describe(d Decision) string {
-	return fmt.Sprintf("next lead: %+v, start a handover: %t, handover due: %t", d.Next, d.StartFailback, d.FailbackDue)
+	return fmt.Sprintf("next lead: %+v, start a failback: %t, failback due: %t", d.Next, d.StartFailback, d.FailbackDue)
 }
 
 func TestDecideRequest(t *testing.T) {

@@ -230,7 +230,7 @@ func (v *View) Resolve() {
 	v.hosts.Store(&all)
 }
 
-// CheckFailback returns an error if the Java nodes must not take over the lead, because the cluster
+// CheckFailback returns an error if the Java nodes must not take the lead, because the cluster
 // is in 2.0 mode.
 func (v *View) CheckFailback() error {
 	switch decision := v.Decision(); {

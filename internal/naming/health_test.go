@@ -12,8 +12,8 @@ func TestRecordBeat(t *testing.T) {
 		reset, lastBeat, at Instant
 		wantLast, want      Instant
 	}{
-		{"first beat after the takeover", 100, 0, 120, 120, 120},
-		{"beat from before the takeover", 100, 0, 80, 100, 80},
+		{"first beat after the failover", 100, 0, 120, 120, 120},
+		{"beat from before the failover", 100, 0, 80, 100, 80},
 		{"out of order", 100, 90, 80, 100, 90},
 	} {
 		var c BeatClock

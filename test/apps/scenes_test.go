@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	handoverGap   = 100 * time.Millisecond
+	successionGap = 100 * time.Millisecond
 	faultDuration = 20 * time.Second // longer than a failover, and than the heartbeat timeout
 	only2x        = "--set=nacos.core.support.upgrade.from.1x=false"
 )
@@ -26,7 +26,7 @@ func TestScenes(t *testing.T) {
 	l.warmUp(t)
 	n := *roundsFlag
 	// Discovering by application, Dubbo fails a few calls on Nacos too.
-	l.play(scene{name: "handover", providers: 1, rounds: 4 * n, action: l.handOver, mayFail: map[string]int{"application": 5}})
+	l.play(scene{name: "succession", providers: 1, rounds: 4 * n, action: l.succeedProvider, mayFail: map[string]int{"application": 5}})
 	l.play(scene{name: "rule-one-provider", providers: 1, rounds: 3 * n, action: l.changeRule})
 	l.play(scene{name: "rule-three-providers", providers: 3, rounds: 3 * n, action: l.changeRule})
 	l.play(scene{name: "drain", providers: 3, rounds: n, action: l.drain})
@@ -77,22 +77,22 @@ func (l *lab) warmUp(t *testing.T) {
 	time.Sleep(observation)
 }
 
-// handOver takes the only provider offline, and its successor online just afterwards.
-func (l *lab) handOver(t *testing.T, _ int) {
+// succeedProvider takes the only provider offline, and its successor online just afterwards.
+func (l *lab) succeedProvider(t *testing.T, _ int) {
 	old, next := l.providers[0], l.providers[1]
 	began := time.Now()
 	var wg sync.WaitGroup
 	for i, setOld := range old.switches() {
 		wg.Go(func() {
 			err := setOld(false)
-			time.Sleep(handoverGap)
+			time.Sleep(successionGap)
 			if err := errors.Join(err, next.switches()[i](true)); err != nil {
 				t.Error(err)
 			}
 		})
 	}
 	wg.Wait()
-	t.Logf("the handover took %d ms", time.Since(began).Milliseconds())
+	t.Logf("the succession took %d ms", time.Since(began).Milliseconds())
 	old.online = false
 	next.online = true
 	l.providers[0], l.providers[1] = next, old

@@ -303,5 +303,5 @@ func TestStopWithoutPreparation(t *testing.T) {
 	nodes, l := startJava(t)
 	nodes[2].Terminate()
 	pause(t, settleTime)
-	l.report("stopped " + nodes[2].Addr + " without a handover")
+	l.report("stopped " + nodes[2].Addr + " without preparation")
 }

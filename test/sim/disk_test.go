@@ -149,7 +149,7 @@ func TestLeaderChangeAfterBrokenConnections(t *testing.T) {
 			w.net.Break(followers[0], followers[1])
 			w.stallDisk(leader, hangingWrite, 0)
 			if now := w.node(followers[0]).raft.Status().Term; now != term+1 {
-				w.t.Errorf("the handover from %s took from term %d to %d", leader, term, now)
+				w.t.Errorf("the change of leader from %s took from term %d to %d", leader, term, now)
 			}
 		}
 	})

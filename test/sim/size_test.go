@@ -58,7 +58,7 @@ func TestSizes(t *testing.T) {
 			}
 			slices.Sort(ackTimes)
 			slices.Sort(replicationTimes)
-			t.Logf("%2d nodes: registration acknowledged after %v, on all nodes after %v (slowest %v), %d bytes between nodes; takeover after %v; %d bytes per second from each idle node",
+			t.Logf("%2d nodes: registration acknowledged after %v, on all nodes after %v (slowest %v), %d bytes between nodes; failover after %v; %d bytes per second from each idle node",
 				size, ackTimes[registrations/2].Round(100*time.Microsecond), replicationTimes[registrations/2].Round(100*time.Microsecond), replicationTimes[registrations-1].Round(100*time.Microsecond),
 				sent.Bytes/registrations, failover.Round(10*time.Millisecond), idleRate/size)
 		})

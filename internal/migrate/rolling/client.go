@@ -48,7 +48,7 @@ func (c *client) syncServices(ctx context.Context, keys []naming.Key) error {
 	return c.explain(err)
 }
 
-// requestTimeout is long enough for a node to hand over the lead.
+// requestTimeout is long enough for a node to give up the lead.
 const requestTimeout = 35 * time.Second
 
 // leadPath is the Nactor endpoint that sets the leading side.

@@ -129,7 +129,7 @@ func (r *replacement) cleanUp(ctx context.Context) {
 	}
 	r.releaseConfigs(ctx)
 	java, err := r.Env.FindJava(r.Home)
-	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has taken over
+	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has its place
 	if pid, _, err := r.Env.RunningServer(r.Config.DataDir()); err == nil && pid != 0 && r.Launched() && !gone {
 		if err := r.StopNactor(ctx, pid); err != nil {
 			fmt.Fprintln(r.Out, err)

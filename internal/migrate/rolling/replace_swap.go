@@ -13,7 +13,7 @@ import (
 	api "nactor/internal/nacosclient"
 )
 
-// The steps of [replacement] that stop the Java node and let Nactor take over.
+// The steps of [replacement] that stop the Java node and give Nactor its place.
 
 // swapServers stops Java, and the new server binds its ports immediately. From here on, only nactor
 // upgrade return can undo the replacement.

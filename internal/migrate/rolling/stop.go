@@ -123,7 +123,7 @@ func (r *replacement) ensureJavaExits(ctx context.Context) error {
 	return r.SignalJava(ctx, syscall.SIGTERM)
 }
 
-// errSoleMember means that the cluster has no other member to hand over to.
+// errSoleMember means that the cluster has no other member that could get the services.
 var errSoleMember = errors.New("the cluster has no other member")
 
 // stopPrepared runs the steps of a replacement that do not involve the new server.

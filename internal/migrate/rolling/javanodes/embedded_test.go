@@ -43,7 +43,7 @@ func TestLockedNodeGetsAccountsLast(t *testing.T) {
 		}
 		f := &filler{fb: fb, java: &Cluster{Client: fb.Client, Nodes: []string{java.Address}}}
 		if err := f.copyEmbedded(t.Context()); err != nil || len(java.Statements()) == 0 {
-			t.Fatalf("the handover has not copied the accounts: %v", err)
+			t.Fatalf("the failback has not copied the accounts: %v", err)
 		}
 		if start := time.Now(); f.awaitAccounts(t.Context()) != nil || time.Since(start) < 15*time.Second {
 			t.Errorf("waited %v, want Java's reload interval", time.Since(start))

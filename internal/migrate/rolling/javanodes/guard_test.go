@@ -59,7 +59,7 @@ func TestGuardResumesAbandonedNodes(t *testing.T) {
 			{"a member is missing", distro.RejectNothing, false, time.Hour, true},
 			{"it lacks data", distro.RejectInstances, true, time.Hour, true},
 			{"abandoned", distro.RejectNothing, true, time.Hour, false},
-			{"its handover was cut short", distro.RejectUntilLead, false, 0, false},
+			{"its failback was cut short", distro.RejectUntilLead, false, 0, false},
 		} {
 			g.SetPeers([]mixed.Peer{{Address: node.Address, Kind: mixed.Java}})
 			if err := node.Pause(t.Context(), tt.rejected); err != nil {

@@ -253,7 +253,7 @@ func (m *Mirror) TakeChanges() []naming.Key {
 }
 
 // CheckComplete returns an error that says what has not been loaded yet, or nil. A node must never
-// take over with an incomplete mirror, because it would serve empty lists.
+// take the lead with an incomplete mirror, because it would serve empty lists.
 func (m *Mirror) CheckComplete() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -170,7 +170,7 @@ func TestMirrorsJavaAndTakesTheLead(t *testing.T) {
 		java.Stop()
 		eventually(t, "this cluster leads", func() bool { return !o.Lead().Java })
 		if !lists(registry, "s", "1.1.1.1", "2.2.2.2", "3.3.3.3") {
-			t.Errorf("after the takeover %+v is listed", registry.View(key("s")))
+			t.Errorf("after the change of lead %+v is listed", registry.View(key("s")))
 		}
 	})
 }
@@ -416,7 +416,7 @@ func TestJavaLeadsAgain(t *testing.T) {
 			t.Errorf("with a Java node: %v", err)
 		}
 		if !frozen || o.Frozen() {
-			t.Errorf("writes not frozen before the handover: %v; still frozen after it: %v", !frozen, o.Frozen())
+			t.Errorf("writes not frozen before the failback: %v; still frozen after it: %v", !frozen, o.Frozen())
 		}
 		if d, err := o.Client.Node(members[0]).Datums(t.Context()); err != nil || len(d[key("s")]) != 1 {
 			t.Errorf("the Java node has %v, %v", d[key("s")], err)
