@@ -110,11 +110,11 @@ func (r *request) explainUpgrade() error {
 	if err != nil {
 		return err
 	}
-	if e.Lead != nil && e.Lead.Handover != nil && len(e.Lead.Handover.Discarded) > 0 { // it names configs and users
+	if e.Lead != nil && e.Lead.Failback != nil && len(e.Lead.Failback.Discarded) > 0 { // it names configs and users
 		r.authenticateOptionally()
 		if !r.caller.Admin() {
-			e.Lead.Handover = new(*e.Lead.Handover)
-			e.Lead.Handover.Discarded = nil
+			e.Lead.Failback = new(*e.Lead.Failback)
+			e.Lead.Failback.Discarded = nil
 		}
 	}
 	if len(e.Loss.Twins) > 0 {
@@ -202,7 +202,8 @@ func (r *request) servicesToSync() []naming.Key {
 	keys := make([]naming.Key, len(identities))
 	for i, identity := range identities {
 		var ok bool
-		if keys[i], ok = naming.ParseIdentity(identity); !ok {
+		keys[i], ok = naming.ParseIdentity(identity)
+		if !ok {
 			r.setErr(errdefs.Invalid("services has %q, want namespace@@group@@name", echo([]byte(identity))))
 			return nil
 		}

@@ -110,8 +110,9 @@ func (g *ServiceGrain) leave(m *leave) {
 		m.done()
 		return
 	}
-	if g.leaving = m; g.commit == nil {
-		g.handOver()
+	g.leaving = m
+	if g.commit == nil {
+		g.relinquish()
 	}
 }
 
@@ -120,9 +121,9 @@ func (m *leave) fail(g *ServiceGrain, _ error) {
 	m.done()
 }
 
-// handOver publishes the executed changes, and rejects the uncommitted calls with [ErrMoved] so
+// relinquish publishes the executed changes, and rejects the uncommitted calls with [ErrMoved] so
 // that they are retried at the next owner.
-func (g *ServiceGrain) handOver() {
+func (g *ServiceGrain) relinquish() {
 	if len(g.changes) > 0 {
 		g.publish()
 	}

@@ -1,6 +1,6 @@
 //go:build ci || full
 
-package replace
+package rolling
 
 import (
 	"context"
@@ -16,8 +16,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/test/harness/clienttest"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/loadtest"
@@ -164,7 +164,8 @@ func deprioritizeStartup(ctx context.Context, n *javatest.Node) {
 			return
 		}
 		if java == nil {
-			if java, _ = machine.FindJava(n.Home); java != nil {
+			java, _ = machine.FindJava(n.Home)
+			if java != nil {
 				setNice("10")
 				lowUntil = time.Now().Add(lowPriorityLimit)
 			}
@@ -296,11 +297,11 @@ func ignoreExit(err error) error {
 	return err
 }
 
-// TestStopWithoutHandover logs what clients observe when a Java node is stopped without nactor
+// TestStopWithoutPreparation logs what clients observe when a Java node is stopped without nactor
 // upgrade.
-func TestStopWithoutHandover(t *testing.T) {
+func TestStopWithoutPreparation(t *testing.T) {
 	nodes, l := startJava(t)
 	nodes[2].Terminate()
 	pause(t, settleTime)
-	l.report("stopped " + nodes[2].Addr + " without a handover")
+	l.report("stopped " + nodes[2].Addr + " without preparation")
 }

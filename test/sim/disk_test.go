@@ -139,7 +139,7 @@ func TestHangingFollowerKeepsItsLeader(t *testing.T) {
 }
 
 // A successor wins its first election, although its idle connections to the other voter are broken.
-func TestHandoverAfterBrokenConnections(t *testing.T) {
+func TestLeaderChangeAfterBrokenConnections(t *testing.T) {
 	tier.CI(t)
 	inWorld(t, 1, threeNodes, func(w *world) {
 		w.startAll()
@@ -149,7 +149,7 @@ func TestHandoverAfterBrokenConnections(t *testing.T) {
 			w.net.Break(followers[0], followers[1])
 			w.stallDisk(leader, hangingWrite, 0)
 			if now := w.node(followers[0]).raft.Status().Term; now != term+1 {
-				w.t.Errorf("the handover from %s took from term %d to %d", leader, term, now)
+				w.t.Errorf("the change of leader from %s took from term %d to %d", leader, term, now)
 			}
 		}
 	})

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"path/filepath"
 	"time"
 
@@ -12,24 +11,10 @@ import (
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
-	"nactor/persistence/database"
 )
 
 // DatabaseCopyDir returns the directory of the local copy of the database.
 func DatabaseCopyDir(cfg *settings.Config) string { return filepath.Join(cfg.DataDir(), "database") }
-
-// CopyDatabase brings the local copy of the database up to date, so that a start reads only changes.
-func CopyDatabase(ctx context.Context, cfg *settings.Config) error {
-	o := databaseOptions(cfg.Database)
-	o.CopyDir = DatabaseCopyDir(cfg)
-	o.Logger = slog.New(slog.DiscardHandler)
-	o.Fatal = func(error) {} // the write returns it too
-	db, err := database.Open(ctx, o)
-	if err != nil {
-		return err
-	}
-	return db.Close()
-}
 
 // adoptCopies follows the restore of the ephemeral instances, and precedes the join, which may discard them.
 func (n *Node) adoptCopies() error {
@@ -38,7 +23,7 @@ func (n *Node) adoptCopies() error {
 		return fmt.Errorf("read the record of the replacement of Nacos: %w", err)
 	}
 	if n.clustered && !origin.At.IsZero() {
-		n.switches.AlignAtNextChange() // a cutover by 0.7.0 has not aligned them
+		n.switches.AlignAtNextChange() // they are not aligned in a store that a cutover by 0.7.0 has made
 	}
 	if n.clustered {
 		n.adoptions = n.newAdoptionBarrier()
@@ -47,7 +32,7 @@ func (n *Node) adoptCopies() error {
 	cfg := n.copiesConfig()
 	cfg.Origin = origin
 	cfg.Registered, cfg.FirstStart = first.Read()
-	n.adopter = copies.NewAdopter(cfg)
+	n.adopter = copies.NewCutoverAdopter(cfg)
 	n.background(n.adopter.Run)
 	if cfg.FirstStart {
 		n.background(func(ctx context.Context) { n.endFirstStart(ctx, first) })

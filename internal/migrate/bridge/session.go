@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"nactor/internal/logging"
 	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/migrate/bridge/services"
@@ -27,16 +29,16 @@ const (
 
 // session syncs this cluster with one remote server.
 type session struct {
-	cfg          Config
-	settings     Settings
-	server       *nacos.Server
-	takeover     *atomic.Pointer[takeover] // the bridge's
-	mirrorClient *naming.Client
-	parked       nacos.Parked // by the previous session; see [session.unparkEnded]
-	sem          chan struct{}
-	recordSem    chan struct{} // limits concurrent requests for remote instances
-	takeoverSem  chan struct{}
-	wg           sync.WaitGroup
+	cfg           Config
+	settings      Settings
+	server        *nacos.Server
+	takeover      *atomic.Pointer[takeover] // the bridge's
+	mirrorClient  *naming.Client
+	parked        nacos.Parked // by the previous session; see [session.unparkEnded]
+	sem           *semaphore.Weighted
+	recordSem     *semaphore.Weighted // limits concurrent requests for remote instances
+	reregisterSem *semaphore.Weighted
+	wg            sync.WaitGroup
 
 	mu          sync.Mutex
 	leader      bool
@@ -104,22 +106,22 @@ func (b *Bridge) newSession(settings Settings, serverIndex int) (*session, error
 	options.Token = b.tokenFor(settings)
 	server, err := nacos.New(options)
 	return &session{
-		cfg:          b.cfg,
-		settings:     settings,
-		server:       server,
-		takeover:     &b.takeover,
-		logLimit:     new(logging.Limiter),
-		mirrorClient: naming.MirrorClient(b.cfg.ProcessID()),
-		sem:          make(chan struct{}, maxInFlight),
-		recordSem:    make(chan struct{}, maxInFlight),
-		takeoverSem:  make(chan struct{}, maxTakeovers),
-		pending:      map[naming.Key]*serviceUpdate{},
-		namespaces:   map[string]namespaceState{},
-		discoverErr:  errConnecting,
-		rejected:     map[naming.Key]error{},
-		wake:         wake.New(),
-		connErr:      errConnecting,
-		failoverAt:   time.Now().Add(connectTimeout),
+		cfg:           b.cfg,
+		settings:      settings,
+		server:        server,
+		takeover:      &b.takeover,
+		logLimit:      new(logging.Limiter),
+		mirrorClient:  naming.MirrorClient(b.cfg.ProcessID()),
+		sem:           semaphore.NewWeighted(maxInFlight),
+		recordSem:     semaphore.NewWeighted(maxInFlight),
+		reregisterSem: semaphore.NewWeighted(maxReregistrations),
+		pending:       map[naming.Key]*serviceUpdate{},
+		namespaces:    map[string]namespaceState{},
+		discoverErr:   errConnecting,
+		rejected:      map[naming.Key]error{},
+		wake:          wake.New(),
+		connErr:       errConnecting,
+		failoverAt:    time.Now().Add(connectTimeout),
 	}, err
 }
 

@@ -25,8 +25,8 @@ import (
 	"testing"
 	"time"
 
-	"nactor/internal/migrate/distro"
 	"nactor/internal/migrate/machine"
+	"nactor/internal/migrate/rolling/distro"
 	"nactor/test/harness/proctest"
 )
 
@@ -342,7 +342,8 @@ func (n *Node) signal(s syscall.Signal) {
 	n.t.Helper()
 	var errs []error
 	java, err := machine.FindJava(n.Home)
-	if errs = append(errs, err); java != nil {
+	errs = append(errs, err)
+	if java != nil {
 		errs = append(errs, proctest.Signal(java.PID, s))
 	}
 	if pid := n.Successor(); pid != 0 {
