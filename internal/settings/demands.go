@@ -2,9 +2,10 @@ package settings
 
 import (
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"nactor/internal/sys/shell"
 )
 
 // Nacos reads settings from more sources than this server does. If one of them asks for a login or
@@ -21,6 +22,7 @@ type demand struct {
 // checkDemands records an error for each protection that Nacos would provide in this home, and c does not.
 func (r *reader) checkDemands(c *Config, pending []Change) {
 	java := r.p.asNacos(c.Mode, pending)
+	flags := r.p.definiteFlags()
 	isGiven := func(value string) bool { return value != "" }
 	needsCertificate := func(value string) bool { return strings.EqualFold(value, "need") }
 	httpsDecided := c.HTTP.Enabled || r.isSet(keySSL) || isFalse(java.value(keySSL))
@@ -40,7 +42,7 @@ func (r *reader) checkDemands(c *Config, pending []Change) {
 		if _, source, _ := r.p.Lookup(d.key); d.provided || source == "--set" {
 			continue
 		}
-		if value, from := r.p.demanded(java, d); from != "" {
+		if value, from := demanded(flags, java, d); from != "" {
 			r.addError(&Error{
 				Key: d.key, Value: value, Source: from,
 				Problem: "would protect Nacos, but this server does not read it from there, and does not start unprotected: " +
@@ -75,18 +77,27 @@ var javaVariables = []string{"JAVA_OPT", "JAVA_OPT_EXT", "JAVA_TOOL_OPTIONS", "J
 // startupScript may still be that of Nacos, with flags that its operator has added.
 const startupScript = "bin/startup.sh"
 
-// notAlwaysRun matches the lines of a script that are comments or conditions, or are indented as in a block.
-var notAlwaysRun = regexp.MustCompile(`(?m)^([ \t#[]|if |test ).*$`)
+// definiteFlags returns the flags that Java would get in any case: those in its variables, and those
+// that the startup script always reaches.
+func (p *Properties) definiteFlags() (flags []source) {
+	sh := shell.Shell{OnlyCertain: true}
+	for name, value := range p.env {
+		sh.Setenv(name, value)
+	}
+	for _, name := range javaVariables {
+		flags = append(flags, source{variableSource + name, javaFlags(p.env[name])})
+	}
+	commands := slices.DeleteFunc(readScript(sh, p.home, startupScript), shell.Command.Prints)
+	for i := range commands {
+		commands[i].Input = "" // Java takes no flags from a here-document
+	}
+	return append(flags, source{startupScript, scriptFlags(commands)})
+}
 
 // demanded returns the value with which a source asks for a protection, and the source's name, which
 // is "" if none does. The file with the highest precedence decides among the files. A flag or a
 // variable can ask for a protection, but cannot cancel a file's demand.
-func (p *Properties) demanded(java *javaSettings, d demand) (value, from string) {
-	text, _ := readText(filepath.Join(p.home, startupScript), startupScript) // Nacos could not run an unreadable script either
-	flags := []source{{startupScript, javaFlags(notAlwaysRun.ReplaceAllString(text, ""))}}
-	for _, name := range javaVariables {
-		flags = append(flags, source{variableSource + name, javaFlags(p.env[name])})
-	}
+func demanded(flags []source, java *javaSettings, d demand) (value, from string) {
 	for i, s := range slices.Concat(flags, java.sources) {
 		isFile := i >= len(flags) && !slices.Contains([]string{argumentSource, inlineSource, systemSource}, s.name)
 		raw, found := java.find(s, d.key)

@@ -24,6 +24,8 @@ func TestUnprotectedServerDoesNotStart(t *testing.T) {
 		{"conf/auth.properties", on, "spring.config.import=optional:auth.properties", keyAuth, "conf/auth.properties"},
 		{"etc/application.properties", on, "$JAVA_OPT_EXT=--spring.config.additional-location=file:etc/", keyAuth, "etc/application.properties"},
 		{startupScript, `JAVA_OPT="${JAVA_OPT} ` + flag + `"`, off, keyAuth, startupScript},
+		{startupScript, "\ufeff[ -d a ] || exit 1\r\n  O=\"-Da='b #c' \\\r\n  " + flag + "\"\r\n", "", keyAuth, startupScript},
+		{startupScript, "main() {\n  (java -D" + keyAuth + "=${AUTH:-true}) &\n}\nmain\nfi", "", keyAuth, startupScript},
 		{"", "", `$SPRING_APPLICATION_JSON={"nacos":{"core":{"auth":{"enabled":true}}}}`, keyAuth, inlineSource},
 		{"", "", off + "$JAVA_TOOL_OPTIONS=-Xmx1g " + flag, keyAuth, "environment variable JAVA_TOOL_OPTIONS"},
 		{yml, "server.ssl.enabled: true", "", keySSL, yml},
@@ -40,6 +42,11 @@ func TestUnprotectedServerDoesNotStart(t *testing.T) {
 		{file: "conf/application-prod.yaml", text: ymlOn},
 		{file: "conf/application.properties.txt", text: on},
 		{file: startupScript, text: "# " + flag + "\nif secure; then\n  " + flag + "\nfi"},
+		{file: startupScript, text: "if secure; then\nO=" + flag + "\nfi\njava $O # " + flag},
+		{file: startupScript, text: "secure && O=" + flag + "\ncase $1 in\na) O=" + flag + ";;\nesac\nunused() {\nO=" + flag + "\n}"},
+		{file: startupScript, text: "f() {\nif a; then b || return; fi\nO=" + flag + "\n}\nf\nexit\nO=" + flag},
+		{file: startupScript, text: "echo add " + flag + "\ncat <<EOF\nO=" + flag + "\nEOF\nif a; then\nO=" + flag},
+		{file: startupScript, text: "java -D" + keyAuth + "=${AUTH:-true}", lines: "$AUTH=false"},
 		{lines: keyMainPort + "=8848\n" + authPrefix33 + "type=nacos"},
 	} {
 		dir := home(t, nil)

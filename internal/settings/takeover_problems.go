@@ -3,11 +3,10 @@ package settings
 import (
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
+
+	"nactor/internal/sys/shell"
 )
 
 // criticalPrefixes begin the settings that decide data, addresses or security.
@@ -143,13 +142,12 @@ func (t *Takeover) findLost(lasting []string) {
 	}
 }
 
-var shellAssignment = regexp.MustCompile(`(?m)^\s*(?:export\s+)?(\w+)=`)
-
 // assignedByScript returns the variables that Java's startup.sh sets. That script is replaced.
 func assignedByScript(home string) (names []string) {
-	script, _ := os.ReadFile(filepath.Join(home, "bin", "startup.sh")) // a home may have none
-	for _, m := range shellAssignment.FindAllStringSubmatch(string(script), -1) {
-		names = append(names, m[1])
+	for _, c := range readScript(shell.Shell{}, home, startupScript) {
+		for _, a := range c.Assigned {
+			names = append(names, a.Name)
+		}
 	}
 	return names
 }

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"nactor/internal/sys/shell"
 )
 
 // This file finds the sources of settings that Nacos may read and this server does not.
@@ -71,10 +73,12 @@ func (p *Properties) foreignSources() (all []source) {
 		}
 		all = append(all, source{"the environment variable " + name, values})
 	}
-	for _, name := range []string{"bin/startup.sh", "bin/startup.cmd", "bin/docker-startup.sh"} {
-		text, _ := readText(filepath.Join(p.home, name), name) // Nacos could not run an unreadable one either
-		all = append(all, source{name, javaFlags(scriptComment.ReplaceAllString(text, ""))})
+	for _, name := range []string{startupScript, "bin/docker-startup.sh"} {
+		all = append(all, source{name, scriptFlags(readScript(shell.Shell{}, p.home, name))})
 	}
+	const batchFile = "bin/startup.cmd"
+	batch, _ := readText(filepath.Join(p.home, batchFile), batchFile) // Nacos could not run an unreadable file either
+	all = append(all, source{batchFile, javaFlags(batchComment.ReplaceAllString(batch, ""))})
 	all = append(all, yamlSources("spring.application.json", p.Value("spring.application.json"))...)
 	paths := append(unreadFiles(p.home), p.springLocations(all)...)
 	slices.Sort(paths)
@@ -118,8 +122,8 @@ func (p *Properties) springLocations(flags []source) (paths []string) {
 }
 
 var (
-	javaFlag      = regexp.MustCompile(`(?:-D|--)([\w.-]+)=\\?["']?([^\s"'\\]*)`)
-	scriptComment = regexp.MustCompile(`(?im)^[ \t]*(#|rem |::).*$`)
+	javaFlag     = regexp.MustCompile(`(?:-D|--)([\w.-]+)=\\?["']?([^\s"'\\]*)`)
+	batchComment = regexp.MustCompile(`(?im)^[ \t]*(rem |::).*$`)
 )
 
 // javaFlags returns the properties that a command line sets.
@@ -129,6 +133,25 @@ func javaFlags(text string) map[string]string {
 		values[m[1]] = m[2]
 	}
 	return values
+}
+
+// readScript returns the commands of a shell script in a home.
+func readScript(sh shell.Shell, home, name string) []shell.Command {
+	sh.File = filepath.Join(home, name)
+	text, _ := readText(sh.File, name) // Nacos could not run an unreadable script either
+	return sh.Read(text).Commands
+}
+
+// scriptFlags returns the properties in the variables, arguments and here-documents of commands.
+func scriptFlags(commands []shell.Command) map[string]string {
+	var words []string
+	for _, c := range commands {
+		for _, a := range c.Assigned {
+			words = append(words, a.Value)
+		}
+		words = append(append(words, c.Words...), c.Input)
+	}
+	return javaFlags(strings.Join(words, " "))
 }
 
 // yamlSources returns the documents of a YAML or JSON text, up to the first invalid one.

@@ -123,6 +123,10 @@ func (in installation) checkOrigin() []finding.Finding {
 
 // checkJavaStartup reports what Java's script has done and Nactor's cannot do.
 func (in installation) checkJavaStartup() (all []finding.Finding) {
+	if line := in.startup.Invalid; line != nil {
+		all = append(all, bootFinding(blockerIf(!in.startup.Launches),
+			"Java's startup.sh has a line that is not valid shell, so Nactor's may behave differently ("+line.String()+")", "correct or remove that line"))
+	}
 	for _, line := range in.startup.Unsupported {
 		all = append(all, bootFinding(finding.Blocker, "Nactor's startup.sh would neither change the user nor notify systemd ("+line.String()+")",
 			"move that out of the script: run it as the user of Nacos, and in a unit of Type=forking or Type=simple"))

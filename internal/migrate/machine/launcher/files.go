@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"nactor/internal/sys/shell"
 )
 
 // bootScripts returns rc.local and the enabled scripts of SysV init.
@@ -52,7 +54,7 @@ func (sys system) scripts(files []string) (all []*Launcher) {
 		}
 		seen[file] = true
 		t := tracer{system: sys}
-		t.follow(shell{}, file)
+		t.follow(shell.Shell{}, file)
 		if len(t.Calls) > 0 || (t.Stops && len(t.Searches) > 0) {
 			all = append(all, &Launcher{Name: file, Trace: t.Trace})
 		}
@@ -70,15 +72,14 @@ var (
 func (sys system) cronJobs() (all []*Launcher) {
 	seen := map[string]bool{}
 	read := func(name, table string) {
-		sh := shell{file: name}
-		for line := range strings.Lines(table) {
-			sh.line++
+		sh := shell.Shell{File: name}
+		for i, line := range strings.Split(table, "\n") {
 			job := cronJob.FindStringSubmatch(line)
 			if job == nil {
-				sh.assignAll([]string{strings.TrimSpace(line)})
+				sh.Read(line) // it may set a variable
 			} else if !seen[job[0]] {
 				seen[job[0]] = true
-				all = append(all, &Launcher{Name: "cron (" + name + ")", AtBoot: soonAfterBoot.MatchString(job[1]), Trace: sys.trace(sh, job[2])})
+				all = append(all, &Launcher{Name: "cron (" + name + ")", AtBoot: soonAfterBoot.MatchString(job[1]), Trace: sys.trace(sh, i+1, job[2])})
 			}
 		}
 	}

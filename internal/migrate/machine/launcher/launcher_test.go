@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"nactor/internal/sys/shell"
 )
 
 // files are those of a machine. In their texts, "@/" is its root. "units/NAME" is what systemctl shows.
@@ -101,6 +103,12 @@ func TestInspect(t *testing.T) {
 		"a unit that is not in use": {
 			[]files{running(server, 1, "ssh", "java"), unit("registry", "forking", 0, script)}, "", "registry.service", false,
 		},
+		"a unit with special characters": {
+			[]files{running(server, 1, "ssh", "java"), unit("registry", "forking", 0, "env A=node #1 B=it's "+script)}, "", "registry.service", false,
+		},
+		"a unit with a script": {
+			[]files{running(server, 1, "ssh", "java"), unit("registry", "forking", 0, "/bin/bash -lc cd @/opt/nacos && bin/startup.sh")}, "", "registry.service", false,
+		},
 		"cron": {
 			[]files{running(server, 1, "cron", "java"), unit("cron", "simple", 5, "cron"), {"etc/cron.d/a": "D=@/opt/nacos\n@reboot root $D/bin/startup.sh\n"}},
 			"", "cron (/etc/cron.d/a)", false,
@@ -177,11 +185,24 @@ func TestTrace(t *testing.T) {
 		"ps ax | grep java | grep tomcat":                                          "",
 		"pgrep -f 'target/(nacos-server[.]jar|nactor[ ]server)'":                   "",
 
+		"echo 'node #1'; @/opt/nacos/bin/startup.sh -m x":                                starts,
+		"echo 'stopped; @/opt/nacos/bin/startup.sh starts it'":                           "",
+		"cat <<EOF\n@/opt/nacos/bin/startup.sh\npkill -f nacos-server\nEOF":              "",
+		"su - app <<'EOF'\ncd @/opt/nacos/bin\n./startup.sh -m x\nEOF":                   starts,
+		"run() { su app -c \"$1 -m x\"; }\nS=@/opt/nacos/bin/startup.sh\nrun $S; run $S": starts,
+		"start() { @/opt/nacos/bin/startup.sh -m x; }\n$1":                               starts,
+		"cd @/opt/nacos; (cd /tmp); bin/startup.sh -m x":                                 starts,
+		"daemon --user app '@/opt/nacos/bin/startup.sh -m x'":                            starts,
+		"exit 0\n@/opt/nacos/bin/startup.sh":                                             "",
+		"if [ ${a b} ]; then\nexit\nfi\n# \xc6\xf4\n@/opt/nacos/bin/startup.sh -m x":     starts,
+		"java '-Dlabel=node #1' -Durl='a&b' -jar @/opt/nacos/target/nacos-server.jar":    runsJar,
+		"[[ -n $(ps ax |\n  grep nacos-server) ]]":                                       "search",
+
 		"@/opt/nacos/target/nactor server":  "the nactor binary",
 		"nactor server --home @/opt/second": "",
 	} {
 		sys := newSystem(t, files{"srv/run": "#!/bin/sh\n" + script, "srv/inner.sh": "@/opt/nacos/bin/startup.sh -m $M"})
-		trace := sys.trace(shell{}, sys.root+"/srv/run")
+		trace := sys.trace(shell.Shell{}, 0, sys.root+"/srv/run")
 		got := strings.Repeat("search", len(trace.Searches)) + strings.Repeat("wipe", len(trace.Wipes))
 		for _, c := range trace.Calls {
 			if got += string(c.Target); c.Target == Startup {
@@ -206,13 +227,40 @@ func TestReadJavaStartup(t *testing.T) {
 		"export MODE=\"standalone\"\n" + launch + " &":           "standalone",
 		launch + " &\necho $! > \"$BASE_DIR/nacos.pid\"":         "/opt/nacos/nacos.pid",
 		"sudo -u nacos " + launch + " &":                         "unsupported",
+
+		launch + ` "-Dlabel=node #1" &`:                       "",
+		"exec " + launch + ` "-Durl=x?a=1&b=2"`:               "foreground",
+		launch + " \\\r\n -Da=\"b\r\nc\" &\r\n# \xc6\xf4\r\n": "",
+		"# a comment \\\n" + launch + " # &":                  "foreground",
+		launch + " &\ncat <<EOF\ntail -f log\nEOF":            "",
+		"cat <<EOF\n" + launch + " &\nEOF\n" + launch:         "foreground",
+		"run() {\n" + launch + "\n}\nrun &":                   "",
+		"run() { " + launch + "; }\nsleep 1 &\nrun":           "foreground",
+		launch + " &\nlogs() {\ntail -f log\n}":               "",
+		"stop() { wait; }\n" + launch + " & wait $!":          "foreground",
+		launch + " &\nif a; then\ntail -f log\nfi":            "",
+		"if a; then " + launch + " & wait; fi":                "foreground",
+		launch + " &\ntail -f log | grep -q started":          "",
+		launch + " &\nexit\nwait":                             "",
+		launch + " |& tee log":                                "foreground",
+		"JAVA=$(which java)\nC=\"$JAVA -jar a.jar\"\neval $C": "foreground",
+		"O=(-jar a.jar)\nO+=(-Da)\nexec java \"${O[@]}\"":     "foreground",
+		launch + " '-Dhint=use sudo here' &":                  "",
+		"su nacos -c \"$0 $*\"\n" + launch + " &":             "unsupported",
+		launch + " & P=$!; cd ${0%/*}; echo $P >${F:-a.pid}":  "/opt/nacos/bin/a.pid",
+		launch + " &\necho \"run: echo $! > a.pid\"":          "",
+		launch + " &\nfi":                                     "invalid",
+		"echo ${a b}\nexec " + launch:                         "foregroundinvalid",
+		launch + " \"-Da=b &":                                 "invalidunread",
 	} {
 		head := "export MODE=\"cluster\"\nexport BASE_DIR=`cd $(dirname $0)/..; pwd`\necho \"$JAVA ${JAVA_OPT}\" >start.out 2>&1 &\n"
 		sys := newSystem(t, files{"opt/nacos/bin/startup.sh": head + script})
 		s := ReadJavaStartup(sys.startup())
 		got := strings.TrimPrefix(s.PIDFile, sys.root)
-		for name, is := range map[string]bool{"foreground": s.Foreground, "standalone": s.Standalone, "unsupported": s.Unsupported != nil} {
-			if is {
+		for _, name := range []string{"foreground", "standalone", "unsupported", "invalid", "unread"} {
+			if map[string]bool{
+				"foreground": s.Foreground, "standalone": s.Standalone, "unsupported": s.Unsupported != nil, "invalid": s.Invalid != nil, "unread": !s.Launches,
+			}[name] {
 				got += name
 			}
 		}

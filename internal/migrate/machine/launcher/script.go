@@ -1,12 +1,15 @@
 package launcher
 
 import (
-	"maps"
+	"cmp"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"nactor/internal/sys/shell"
 )
 
 // Target is a file of the home that starts a server.
@@ -18,6 +21,21 @@ const (
 	Jar     Target = "the jar"
 	Binary  Target = "the nactor binary"
 )
+
+// Line is a line of a script, or the command of a unit, program or job.
+type Line struct {
+	File   string
+	Number int    // 0 for the command of a unit or program
+	Text   string // only of a unit's, program's or job's command
+}
+
+// String says where the line is. It leaves out the text, which may have a password.
+func (l Line) String() string {
+	if l.Number == 0 {
+		return "in " + l.File
+	}
+	return fmt.Sprintf("line %d of %s", l.Number, l.File)
+}
 
 // Call is a line that starts a server of the home.
 type Call struct {
@@ -50,14 +68,14 @@ func (sys system) mentionsHome(text string) bool {
 	return strings.Contains(text, sys.home) || strings.Contains(strings.ToLower(text), "nacos")
 }
 
-// trace follows the commands of a unit, program or job.
-func (sys system) trace(sh shell, commands ...string) Trace {
+// trace follows the commands of a unit, program or job. number is a job's line in its crontab, or 0.
+func (sys system) trace(sh shell.Shell, number int, commands ...string) Trace {
 	t := tracer{system: sys}
 	for _, command := range commands {
 		if command != "" {
-			line := Line{File: sh.file, Number: sh.line, Text: command}
+			line := Line{File: sh.File, Number: number, Text: command}
 			t.Commands = append(t.Commands, line)
-			t.read(&sh, line)
+			t.read(line, sh.Read(command).Commands)
 		}
 	}
 	return t.Trace
@@ -72,7 +90,7 @@ type tracer struct {
 const maxScripts = 20
 
 // follow reads a script that a shell runs.
-func (t *tracer) follow(caller shell, file string) {
+func (t *tracer) follow(sh shell.Shell, file string) {
 	if len(t.followed) == maxScripts || slices.Contains(t.followed, file) || sameFile(file, t.shutdown()) {
 		return
 	}
@@ -81,50 +99,85 @@ func (t *tracer) follow(caller shell, file string) {
 		return
 	}
 	t.followed = append(t.followed, file)
-	sh := shell{file: file, dir: caller.dir, vars: maps.Clone(caller.vars)}
-	for line := range lines(file, text) {
-		t.read(&sh, line)
+	sh.File = file
+	for commands := sh.Read(text).Commands; len(commands) > 0; {
+		line := Line{File: file, Number: commands[0].Line}
+		n := 1
+		for n < len(commands) && commands[n].Line == line.Number {
+			n++
+		}
+		t.read(line, commands[:n])
+		commands = commands[n:]
 	}
 }
 
 var (
 	shebang = regexp.MustCompile(`^#!.*sh\b`)
 	// notACall matches the programs that take a script or a jar as data.
-	notACall    = regexp.MustCompile(`^(\[\[?|test|echo|printf|logger|[ep]?grep|pkill|sed|awk|cat|ls|cp|mv|rm|ln|tar|rsync|chmod|chown)$`)
-	stopCommand = regexp.MustCompile(`shutdown\.sh|\b(kill|pkill|killall|restart|stop)\b`)
+	notACall    = regexp.MustCompile(`^(\[|test|set|:|echo|printf|logger|[ep]?grep|pkill|sed|awk|cat|ls|cp|mv|rm|ln|tar|rsync|chmod|chown)$`)
+	stopCommand = regexp.MustCompile(`shutdown\.sh|\b(kill|pkill|killall|killproc|restart|stop)\b`)
 	// bracketedLetter matches the trick with which grep avoids finding itself.
 	bracketedLetter = regexp.MustCompile(`\[(.)]`)
 	// searchForJava matches a search of the process table for something that only Java's command line has.
 	searchForJava = regexp.MustCompile(`\bjps\b|\b(ps|pgrep|pkill|pidof|killall|start-stop-daemon|killproc)\b.*(nacos\\?\.(nacos|home)|nacos-server|\bjava\b)`)
 )
 
-func (t *tracer) read(sh *shell, line Line) {
-	text := bracketedLetter.ReplaceAllString(sh.expand(line.Text), "$1")
-	if searchForJava.MatchString(text) && t.mentionsHome(sh.file+text) && !strings.Contains(text, "nactor") {
-		t.Searches = append(t.Searches, line)
+// read takes the commands of one line together, because a search is usually a pipeline.
+func (t *tracer) read(line Line, commands []shell.Command) {
+	var words []string
+	for _, c := range commands {
+		if !c.Prints() {
+			words = append(words, c.Words...)
+			t.readCommand(line, c)
+		}
+	}
+	text := bracketedLetter.ReplaceAllString(strings.Join(words, " "), "$1")
+	if searchForJava.MatchString(text) && t.mentionsHome(line.File+" "+text) && !strings.Contains(text, "nactor") {
+		t.Searches = appendNew(t.Searches, line)
 	}
 	t.Stops = t.Stops || stopCommand.MatchString(text)
-	for words := range sh.commands(line.Text) {
-		isData := func(word string) bool {
-			return sameFile(sh.path(strings.TrimSuffix(word, "*")), filepath.Join(t.home, "data"))
+}
+
+func (t *tracer) readCommand(line Line, c shell.Command) {
+	isData := func(word string) bool {
+		return sameFile(c.Path(strings.TrimSuffix(word, "*")), filepath.Join(t.home, "data"))
+	}
+	if hasProgram(c.Words, "rm") && slices.ContainsFunc(c.Words, isData) {
+		t.Wipes = appendNew(t.Wipes, line)
+	}
+	for i, word := range c.Words {
+		if notACall.MatchString(filepath.Base(word)) {
+			return
 		}
-		if slices.ContainsFunc(words, func(w string) bool { return filepath.Base(w) == "rm" }) && slices.ContainsFunc(words, isData) {
-			t.Wipes = append(t.Wipes, line)
+		if target := t.target(c, i); target != "" {
+			call := Call{line, target, c.Words[i+1:]}
+			if !slices.ContainsFunc(t.Calls, call.equal) {
+				t.Calls = append(t.Calls, call)
+			}
+			return
 		}
-		for i, word := range words {
-			if notACall.MatchString(filepath.Base(word)) {
-				break
-			}
-			if target := t.target(sh, words, i); target != "" {
-				t.Calls = append(t.Calls, Call{line, target, words[i+1:]})
-				break
-			}
-			// The startup.sh of another home would look like a script that runs the jar.
-			if path := sh.path(word); path != "" && !isStartupOfAHome(path) {
-				t.follow(*sh, path)
-			}
+		// The startup.sh of another home would look like a script that runs the jar.
+		if path := c.Path(word); path != "" && !isStartupOfAHome(path) {
+			t.follow(c.Shell, path)
 		}
 	}
+}
+
+func (c Call) equal(other Call) bool {
+	return c.Line == other.Line && c.Target == other.Target && slices.Equal(c.Args, other.Args)
+}
+
+// appendNew adds a line once. The lines of a function are read at each of its calls.
+func appendNew(lines []Line, line Line) []Line {
+	if slices.Contains(lines, line) {
+		return lines
+	}
+	return append(lines, line)
+}
+
+// hasProgram reports whether any word names one of the programs.
+func hasProgram(words []string, programs ...string) bool {
+	return slices.ContainsFunc(words, func(word string) bool { return slices.Contains(programs, filepath.Base(word)) })
 }
 
 // isStartup is false for the file that bin/startup.sh links to, which stays Java's.
@@ -142,29 +195,25 @@ func isStartupOfAHome(path string) bool {
 }
 
 // target returns what a word of a command starts in the home, or "".
-func (t *tracer) target(sh *shell, words []string, i int) Target {
-	word := words[i]
+func (t *tracer) target(c shell.Command, i int) Target {
+	words, word := c.Words, c.Words[i]
 	// is takes an unknown path for the home's, if the command or the name of its file suggests that.
 	is := func(word, file string) bool {
-		if path := sh.path(word); path != "" {
+		if path := c.Path(word); path != "" {
 			return sameFile(path, file)
 		}
-		return t.mentionsHome(sh.file + " " + strings.Join(words, " "))
+		return t.mentionsHome(c.File + " " + strings.Join(slices.Concat(c.Via, words), " "))
 	}
 	namesHome := slices.ContainsFunc(words, func(w string) bool { return strings.HasPrefix(w, homeFlag) })
 	switch {
-	case t.isStartup(sh.path(word)), filepath.Base(word) == startupName && is(word, t.startup()):
+	case t.isStartup(c.Path(word)), filepath.Base(word) == startupName && is(word, t.startup()):
 		return Startup
 	case strings.HasPrefix(word, homeFlag) && is(word[len(homeFlag):], t.home):
 		return Jar
 	case !namesHome && isNacosJar(word) && slices.Contains(words[:i], "-jar") && is(filepath.Dir(word), filepath.Join(t.home, "target")):
 		return Jar
 	case filepath.Base(word) == "nactor" && i+1 < len(words) && words[i+1] == "server":
-		home := filepath.Dir(word) + "/.."
-		if m := homeOption.FindStringSubmatch(strings.Join(words[i:], " ")); m != nil {
-			home = m[1]
-		}
-		if is(home, t.home) {
+		if is(cmp.Or(homeOption(words[i:]), filepath.Dir(word)+"/.."), t.home) {
 			return Binary
 		}
 	}
@@ -173,7 +222,18 @@ func (t *tracer) target(sh *shell, words []string, i int) Target {
 
 const homeFlag = "-Dnacos.home="
 
-var homeOption = regexp.MustCompile(`--home[= ](\S+)`)
+// homeOption returns the value of --home, or "".
+func homeOption(words []string) string {
+	for i, word := range words {
+		if home, found := strings.CutPrefix(word, "--home="); found {
+			return home
+		}
+		if word == "--home" && i+1 < len(words) {
+			return words[i+1]
+		}
+	}
+	return ""
+}
 
 func isNacosJar(word string) bool {
 	return strings.HasSuffix(word, ".jar") && strings.HasPrefix(filepath.Base(word), "nacos-server")

@@ -1,9 +1,11 @@
 package launcher
 
 import (
-	"regexp"
+	"path/filepath"
 	"slices"
 	"strings"
+
+	"nactor/internal/sys/shell"
 )
 
 // JavaStartup is what the startup.sh of a Java node does, with the operator's edits.
@@ -16,55 +18,113 @@ type JavaStartup struct {
 	PIDFile    string // that file, or "" if it is unknown
 	// Unsupported are the lines that change the user or notify systemd. Nactor's script does neither.
 	Unsupported []Line
+	Invalid     *Line // the first line that is not valid shell
+	Launches    bool  // a valid line starts Java
 
 	exports []string
 }
 
-var (
-	javaLaunch     = regexp.MustCompile(`(\$\{?JAVA\b|\bjava"?\s).*(JAVA_OPT|-jar\s|-Dnacos\.home=)`)
-	onlyPrints     = regexp.MustCompile(`^(echo|printf)\b|^(export\s+)?\w+=`)
-	detaches       = regexp.MustCompile(`[^&>]&($|[^&>])|\b(setsid|daemon|daemonize|screen|tmux)\s`)
-	blocks         = regexp.MustCompile(`^(exec\s+)?(wait\b|tail\s.*-\w*[fF]\b)[^&]*$`)
-	changesUser    = regexp.MustCompile(`(^|[\s/])(su|sudo|runuser|gosu|setpriv)\s`)
-	writesPID      = regexp.MustCompile(`\b(?:echo|printf)\s[^>]*\$\{?[!$][^>]*>+\s*([^\s;&]+)`)
-	modeAssignment = regexp.MustCompile(`^(?:export\s+)?MODE=["']?(?:\$\{MODE:?-)?(standalone|cluster)`)
-	getopts        = regexp.MustCompile(`getopts[^a-zA-Z]*([a-zA-Z:]*)`)
-	markerExport   = regexp.MustCompile(`^export\s+(MODE|BASE_DIR)=`)
-)
-
 // ReadJavaStartup reads a script. A missing one does nothing.
 func ReadJavaStartup(file string) (s JavaStartup) {
-	sh := shell{file: file}
-	launches, detached := false, false
-	for line := range lines(file, readText(file)) {
-		if m := modeAssignment.FindStringSubmatch(line.Text); m != nil {
-			s.Standalone = m[1] == "standalone"
-		}
-		if m := markerExport.FindStringSubmatch(line.Text); m != nil {
-			s.exports = append(s.exports, m[1])
-		}
-		if m := getopts.FindStringSubmatch(line.Text); m != nil {
-			s.Options += m[1]
-		}
-		isLaunch := javaLaunch.MatchString(line.Text) && !onlyPrints.MatchString(line.Text)
-		launches = launches || isLaunch
-		if launches && !onlyPrints.MatchString(line.Text) { // the "&" may follow a block or a function
-			detached = (detached || detaches.MatchString(line.Text)) && !blocks.MatchString(line.Text)
-		}
-		s.MayBlock = s.MayBlock || (isLaunch && !detaches.MatchString(line.Text)) || blocks.MatchString(line.Text)
-		restartsItself := strings.Contains(line.Text, "$0") && !onlyPrints.MatchString(line.Text)
-		if ((isLaunch || restartsItself) && changesUser.MatchString(line.Text)) || strings.Contains(line.Text, "systemd-notify") {
-			s.Unsupported = append(s.Unsupported, line)
-		}
-		expanded := sh.expand(line.Text)
-		if m := writesPID.FindStringSubmatch(expanded); m != nil && !strings.HasSuffix(m[1], ".out") && !strings.HasSuffix(m[1], ".log") {
-			s.PIDLine = &line
-			s.PIDFile = sh.path(unquote.Replace(m[1]))
-		}
-		sh.assign(expanded)
+	sh := shell.Shell{File: file}
+	script := sh.Read(readText(file))
+	if len(script.Invalid) > 0 {
+		s.Invalid = &Line{File: file, Number: slices.Min(script.Invalid)}
 	}
-	s.Foreground = launches && !detached
+	commands := slices.DeleteFunc(script.Commands, func(c shell.Command) bool { return slices.Contains(script.Invalid, c.Line) })
+	// A function that nothing calls by name is dead code, unless only such a function starts Java.
+	if slices.ContainsFunc(commands, func(c shell.Command) bool { return launchesJava(c) && !c.Uncalled }) {
+		commands = slices.DeleteFunc(commands, func(c shell.Command) bool { return c.Uncalled })
+	}
+	var detached []shell.Command // the launches that the script has not waited for
+	for _, c := range commands {
+		s.readSettings(c)
+		switch {
+		case launchesJava(c) && detaches(c):
+			s.Launches = true
+			detached = append(detached, c)
+		case launchesJava(c):
+			s.Launches, s.MayBlock = true, true
+		case blocks(c):
+			s.MayBlock = true
+			if !c.Piped { // a reader such as grep -q ends the pipeline
+				detached = slices.DeleteFunc(detached, c.Accompanies)
+			}
+		}
+		line := Line{File: file, Number: c.Line}
+		if isUnsupported(c) {
+			s.Unsupported = appendNew(s.Unsupported, line)
+		}
+		if output := pidOutput(c); output != "" {
+			s.PIDLine, s.PIDFile = &line, c.Path(output)
+		}
+	}
+	s.Foreground = s.Launches && len(detached) == 0
 	return s
+}
+
+// readSettings notes the options, the default mode and the exports that a command gives the script.
+func (s *JavaStartup) readSettings(c shell.Command) {
+	if c.Program() == "getopts" && len(c.Words) > 1 {
+		s.Options += c.Words[1]
+	}
+	for _, a := range c.Assigned {
+		setsDefaultMode := a.Name == "MODE" && (a.Value == "standalone" || (a.Value == "cluster" && c.Certain()))
+		if setsDefaultMode {
+			s.Standalone = a.Value == "standalone"
+		}
+		reachesJava := a.Exported && c.Certain() && !s.Launches
+		if reachesJava && (a.Name == "MODE" || a.Name == "BASE_DIR") {
+			s.exports = append(s.exports, a.Name)
+		}
+	}
+}
+
+// launchesJava reports whether a command runs Java with a jar or with Nacos's options.
+func launchesJava(c shell.Command) bool {
+	isJava := func(word string) bool { return filepath.Base(word) == "java" || strings.HasPrefix(word, "$") }
+	isOption := func(word string) bool {
+		return word == "-jar" || strings.HasPrefix(word, homeFlag) || strings.Contains(word, "$JAVA_OPT")
+	}
+	java := slices.IndexFunc(c.Words, isJava)
+	return java >= 0 && !notACall.MatchString(c.Program()) && slices.ContainsFunc(c.Words[java+1:], isOption) &&
+		!slices.Contains(c.Words, "-version")
+}
+
+func detaches(c shell.Command) bool {
+	return c.Background || hasProgram(slices.Concat(c.Via, c.Words), "setsid", "daemon", "daemonize", "screen", "tmux")
+}
+
+// blocks reports whether a command keeps the script from returning while Java runs.
+func blocks(c shell.Command) bool {
+	follows := func(arg string) bool {
+		isShortOption := strings.HasPrefix(arg, "-") && !strings.HasPrefix(arg, "--")
+		return strings.HasPrefix(arg, "--follow") || (isShortOption && strings.ContainsAny(arg, "fF"))
+	}
+	return !c.Background && (c.Program() == "wait" || (c.Program() == "tail" && slices.ContainsFunc(c.Words, follows)))
+}
+
+// isUnsupported reports whether a command notifies systemd, or runs Java or the script as another user.
+func isUnsupported(c shell.Command) bool {
+	if notACall.MatchString(c.Program()) {
+		return false
+	}
+	changesUser := hasProgram(slices.Concat(c.Via, c.Words), "su", "sudo", "runuser", "gosu", "setpriv")
+	restartsItself := hasProgram(c.Words, filepath.Base(c.File))
+	return hasProgram(c.Words, "systemd-notify") || (changesUser && (launchesJava(c) || restartsItself))
+}
+
+// pidOutput returns the file to which a command writes the PID of Java or of the script, or "".
+func pidOutput(c shell.Command) string {
+	hasPID := func(word string) bool { return strings.Contains(word, "$!") || strings.Contains(word, "$$") }
+	if !c.Prints() || len(c.Outputs) == 0 || !slices.ContainsFunc(c.Words, hasPID) {
+		return ""
+	}
+	file := c.Outputs[len(c.Outputs)-1]
+	if isLog := strings.HasSuffix(file, ".out") || strings.HasSuffix(file, ".log") || filepath.Dir(file) == "/dev"; isLog {
+		return ""
+	}
+	return file
 }
 
 // Started reports whether the script, or a copy of it, has started a process with an environment.

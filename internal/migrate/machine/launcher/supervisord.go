@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"nactor/internal/sys/shell"
 )
 
 // otherSupervisors are recognized only as the parent of a server, by the start of their name.
@@ -92,7 +94,7 @@ func (sys system) programsOf(daemon process, server *lineage, processes []proces
 }
 
 func (sys system) traceProgram(s section) Trace {
-	return sys.trace(shell{file: s[fileKey], dir: s["directory"]}, s["command"])
+	return sys.trace(shell.Shell{File: s[fileKey], Dir: s["directory"]}, 0, s["command"])
 }
 
 // programOf returns the program that has started a process, and how supervisorctl addresses it.

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"nactor/internal/sys/shell"
 )
 
 // unitID names a service of the system, or of this user's own systemd.
@@ -56,12 +58,15 @@ var (
 	rcLocalUnit   = regexp.MustCompile(`^(rc|after)[-.]local\.service$`)
 	execStartLine = regexp.MustCompile(`(?m)^\s*ExecStart\s*=[\s@+!:-]*(.*)`)
 	shownCommand  = regexp.MustCompile(`argv\[\]=(.*?) ; (?:ignore_errors|flags)=`)
+	shellPrefix   = regexp.MustCompile(`(^|[ /])((ba|da|a|k|z)?sh|su|runuser|flock) (\S+ )*?-\w*c `)
+	escapeSpecial = strings.NewReplacer("#", `\#`, "&", `\&`, ";", `\;`, "|", `\|`, "<", `\<`, ">", `\>`,
+		"(", `\(`, ")", `\)`, "'", `\'`, `"`, `\"`)
 )
 
 func (sys system) mayConcernHome(unitFile string) bool {
 	text := readText(unitFile)
 	return sys.mentionsHome(filepath.Base(unitFile)+text) || slices.ContainsFunc(execStartLine.FindAllStringSubmatch(text, -1), func(m []string) bool {
-		return len(sys.trace(shell{file: unitFile}, m[1]).Calls) > 0
+		return len(sys.trace(shell.Shell{File: unitFile}, 0, m[1]).Calls) > 0
 	})
 }
 
@@ -92,14 +97,14 @@ func (sys system) unit(id unitID, server *lineage) *Launcher {
 		Running:     p["SubState"] == "running",
 		control:     control + verbPlaceholder + " " + id.name,
 	}
-	sh := shell{file: cmp.Or(p["FragmentPath"], id.name), dir: strings.TrimLeft(p["WorkingDirectory"], "-!")}
-	sh.assignAll(strings.Fields(p["Environment"]))
+	sh := shell.Shell{File: cmp.Or(p["FragmentPath"], id.name), Dir: strings.TrimLeft(p["WorkingDirectory"], "-!")}
+	sh.Read("export " + p["Environment"]) // systemctl quotes these as a shell would
 	trace := func(shown string) Trace {
 		var commands []string
 		for _, m := range shownCommand.FindAllStringSubmatch(shown, -1) {
-			commands = append(commands, m[1])
+			commands = append(commands, asScript(m[1]))
 		}
-		return sys.trace(sh, commands...)
+		return sys.trace(sh, 0, commands...)
 	}
 	l.Trace = trace(p["ExecStart"] + p["ExecStartPost"])
 	l.Wipes = append(l.Wipes, trace(p["ExecStartPre"]).Wipes...)
@@ -115,6 +120,15 @@ func (sys system) unit(id unitID, server *lineage) *Launcher {
 	}
 	l.owns = endsWithServer || (sys.unitOf(server.server.pid) == id && sys.isDedicated(id, l, server))
 	return l
+}
+
+// asScript returns a script that does what a unit's command does. systemctl shows the arguments without
+// their quotes. So everything after "sh -c" is that shell's script, and otherwise only variables are special.
+func asScript(shown string) string {
+	if m := shellPrefix.FindStringIndex(shown); m != nil {
+		return shown[m[1]:]
+	}
+	return escapeSpecial.Replace(shown)
 }
 
 // isDedicated reports whether the unit in which the server runs exists for it alone.
