@@ -1,6 +1,10 @@
 package events
 
-import "time"
+import (
+	"time"
+
+	"golang.org/x/time/rate"
+)
 
 const (
 	// Each kind has a token bucket. The burst holds a mass expiry, and the rate bounds the cost of a
@@ -15,7 +19,7 @@ const (
 
 // throttle decides which events are stored, and summarizes the others. The zero value is ready to use.
 type throttle struct {
-	buckets map[Kind]*bucket
+	buckets map[Kind]*rate.Limiter
 
 	windowStart time.Time
 	counts      map[ID]int    // by subject, in this window
@@ -23,11 +27,6 @@ type throttle struct {
 
 	summarizedAt time.Time
 	gaps         map[gap]*Event
-}
-
-type bucket struct {
-	tokens   float64
-	filledAt time.Time
 }
 
 // gap identifies omitted events that are counted together.
@@ -62,17 +61,15 @@ func (t *throttle) takeToken(e *Event, now time.Time) bool {
 	b := t.buckets[e.Kind]
 	if b == nil {
 		if t.buckets == nil {
-			t.buckets = map[Kind]*bucket{}
+			t.buckets = map[Kind]*rate.Limiter{}
 		}
-		b = &bucket{burst, now}
+		b = rate.NewLimiter(ratePerSecond, burst)
 		t.buckets[e.Kind] = b
 	}
-	b.tokens, b.filledAt = min(burst, b.tokens+now.Sub(b.filledAt).Seconds()*ratePerSecond), now
-	if b.tokens < 1 {
+	if !b.AllowN(now, 1) {
 		t.omit(gap{RateLimit, e.Kind, e.Resource}, 1, e.Time)
 		return false
 	}
-	b.tokens--
 	return true
 }
 

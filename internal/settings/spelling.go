@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/agnivade/levenshtein"
 )
 
 // similar returns the known key that differs from key only in case and punctuation, or "".
@@ -62,40 +64,17 @@ func normalizeKey(name string) string {
 // mistyped returns the known key within an edit distance of 2 from key, or "". None of the Nacos
 // settings that this server does not support is that close to a known key.
 func mistyped(key string) string {
+	if len(key) < 8 {
+		return ""
+	}
+	key = normalizeKey(key)
 	best, bestDistance := "", 3
 	for _, k := range keys {
-		if n := editDistance(normalizeKey(key), normalizeKey(k.Name), bestDistance); n < bestDistance && len(key) >= 8 {
+		if n := levenshtein.ComputeDistance(key, normalizeKey(k.Name)); n < bestDistance {
 			best, bestDistance = k.Name, n
 		}
 	}
 	return best
-}
-
-// editDistance returns the Levenshtein distance between a and b, capped at limit.
-func editDistance(a, b string, limit int) int {
-	if len(a)-len(b) >= limit || len(b)-len(a) >= limit {
-		return limit
-	}
-	row := make([]int, len(b)+1) // row[j] is the distance between the current prefix of a and b[:j]
-	for j := range row {
-		row[j] = j
-	}
-	for i := range len(a) {
-		diagonal := row[0]
-		row[0] = i + 1
-		for j := range len(b) {
-			substitute := diagonal
-			if a[i] != b[j] {
-				substitute++
-			}
-			diagonal = row[j+1]
-			row[j+1] = min(substitute, diagonal+1, row[j]+1)
-		}
-		if slices.Min(row) >= limit {
-			return limit
-		}
-	}
-	return min(row[len(b)], limit)
 }
 
 // Ignored returns the settings in conf/application.properties that have no effect and cause no
