@@ -8,20 +8,19 @@ import (
 	"os/exec"
 	"strings"
 
+	"github.com/prometheus/procfs"
+
 	"nactor/internal/localcluster"
 )
 
 // residentMemory returns the RSS of a process in bytes, or 0 if it cannot be read.
 func residentMemory(pid int) int64 {
-	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
+	proc, err := procfs.NewProc(pid)
 	if err != nil {
 		return 0
 	}
-	var size, resident int64
-	if _, err := fmt.Sscan(string(b), &size, &resident); err != nil {
-		return 0
-	}
-	return resident * int64(os.Getpagesize())
+	stat, _ := proc.Stat() // zero if the process has exited
+	return int64(stat.ResidentMemory())
 }
 
 // startBare starts a bare server for the given number of connections. Its address is the HTTP

@@ -69,7 +69,7 @@ func (r *results) write(path string) error {
 
 // machine describes this machine's CPUs.
 func machine() string {
-	info, _ := os.ReadFile("/proc/cpuinfo")
+	info, _ := os.ReadFile("/proc/cpuinfo") // procfs has its reader only on Linux
 	model := runtime.GOARCH
 	for line := range strings.Lines(string(info)) {
 		if name, value, _ := strings.Cut(line, ":"); strings.TrimSpace(name) == "model name" {

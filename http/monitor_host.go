@@ -5,6 +5,8 @@ import (
 	"os"
 	"strconv"
 	"sync"
+
+	"github.com/prometheus/procfs"
 )
 
 // hostStats is the host's resource usage. Unknown values are -1.
@@ -18,7 +20,7 @@ type hostStats struct {
 // cpuMeter computes CPU utilization from successive readings of /proc/stat.
 type cpuMeter struct {
 	mu          sync.Mutex
-	busy, all   float64 // ticks
+	busy, all   float64 // seconds
 	utilization float64
 }
 
@@ -26,28 +28,14 @@ var hostCPU cpuMeter
 
 // read returns the utilization since the last reading, or since boot. Readings in quick succession
 // return the same value, because a few ticks are too small a sample.
-func (m *cpuMeter) read(stat []byte) float64 {
-	line, _, _ := bytes.Cut(stat, []byte("\n"))
-	fields := bytes.Fields(line)
-	if len(fields) < 6 || string(fields[0]) != "cpu" {
-		return -1
-	}
-	all, idle := 0.0, 0.0
-	for i, field := range fields[1:min(len(fields), 9)] { // guest time is already included in the first two
-		ticks, err := strconv.ParseFloat(string(field), 64)
-		if err != nil {
-			return -1
-		}
-		all += ticks
-		if i == 3 || i == 4 { // idle and iowait
-			idle += ticks
-		}
-	}
+func (m *cpuMeter) read(cpu procfs.CPUStat) float64 {
+	busy := cpu.User + cpu.Nice + cpu.System + cpu.IRQ + cpu.SoftIRQ + cpu.Steal // User and Nice include guest time
+	all := busy + cpu.Idle + cpu.Iowait
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if all-m.all >= 50 {
-		m.utilization = (all - idle - m.busy) / (all - m.all)
-		m.busy, m.all = all-idle, all
+	if all-m.all >= 0.5 {
+		m.utilization = (busy - m.busy) / (all - m.all)
+		m.busy, m.all = busy, all
 	}
 	return min(max(m.utilization, 0), 1)
 }
@@ -67,36 +55,22 @@ func memoryLimit(host float64) float64 {
 // readLoad reads the host's resource usage from Linux's /proc.
 func readLoad() hostStats {
 	l := hostStats{-1, -1, -1, -1}
-	if b, err := os.ReadFile("/proc/stat"); err == nil {
-		l.cpu = hostCPU.read(b)
+	fs, err := procfs.NewDefaultFS()
+	if err != nil {
+		return l
 	}
-	if b, err := os.ReadFile("/proc/loadavg"); err == nil {
-		first, _, _ := bytes.Cut(b, []byte(" "))
-		if f, err := strconv.ParseFloat(string(first), 64); err == nil {
-			l.load = f
-		}
+	if stat, err := fs.Stat(); err == nil {
+		l.cpu = hostCPU.read(stat.CPUTotal)
 	}
-	free := -1.0
-	if b, err := os.ReadFile("/proc/meminfo"); err == nil {
-		for line := range bytes.Lines(b) {
-			fields := bytes.Fields(line)
-			if len(fields) < 2 {
-				continue
-			}
-			f, err := strconv.ParseFloat(string(fields[1]), 64)
-			if err != nil {
-				continue
-			}
-			switch string(fields[0]) {
-			case "MemTotal:":
-				l.total = f * 1024
-			case "MemAvailable:":
-				free = f * 1024
-			}
-		}
+	if average, err := fs.LoadAvg(); err == nil {
+		l.load = average.Load1
 	}
-	if l.total > 0 && free >= 0 {
-		l.mem = 1 - free/l.total
+	memory, _ := fs.Meminfo() // a field that could not be read is nil
+	if memory.MemTotalBytes != nil {
+		l.total = float64(*memory.MemTotalBytes)
+	}
+	if l.total > 0 && memory.MemAvailableBytes != nil {
+		l.mem = 1 - float64(*memory.MemAvailableBytes)/l.total
 	}
 	return l
 }

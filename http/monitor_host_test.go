@@ -3,23 +3,23 @@ package http
 import (
 	"math"
 	"testing"
+
+	"github.com/prometheus/procfs"
 )
 
 func TestCPUMeter(t *testing.T) {
 	var m cpuMeter
 	for _, step := range []struct {
-		stat string
+		cpu  procfs.CPUStat
 		want float64
 	}{
-		{"cpu  10 10 10 60 10 0 0 0 99 99\ncpu0 1\n", 0.3}, // since boot
-		{"cpu  10 10 10 60 11 0 0 0 0 0\n", 0.3},           // too few ticks: previous value
-		{"cpu  90 20 10 60 20 0 0 0 0 0\n", 0.9},
-		{"cpu  90 20 10 160 20 0 0 0 0 0\n", 0},
-		{"cpu  x\n", -1},
-		{"", -1},
+		{procfs.CPUStat{User: 1, Nice: 1, System: 1, Idle: 6, Iowait: 1, Guest: 1}, 0.3}, // since boot
+		{procfs.CPUStat{User: 1, Nice: 1, System: 1, Idle: 6, Iowait: 1.1}, 0.3},         // too few ticks: previous value
+		{procfs.CPUStat{User: 9, Nice: 2, System: 1, Idle: 6, Iowait: 2}, 0.9},
+		{procfs.CPUStat{User: 9, Nice: 2, System: 1, Idle: 16, Iowait: 2}, 0},
 	} {
-		if got := m.read([]byte(step.stat)); math.Abs(got-step.want) > 1e-9 {
-			t.Errorf("%q: %v, want %v", step.stat, got, step.want)
+		if got := m.read(step.cpu); math.Abs(got-step.want) > 1e-9 {
+			t.Errorf("%+v: %v, want %v", step.cpu, got, step.want)
 		}
 	}
 }

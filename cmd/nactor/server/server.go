@@ -13,10 +13,10 @@ import (
 	"os"
 	"os/signal"
 	"runtime/debug"
-	"strings"
 	"sync"
 	"sync/atomic"
 
+	"github.com/prometheus/procfs"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -279,19 +279,24 @@ func CheckRequired(cfg *settings.Config) error {
 
 // ProcessOptions returns the flags and environment of a running server, if /proc provides them.
 func ProcessOptions(pid int) (o settings.Options, known bool) {
-	line, err := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
-	environ, err2 := os.ReadFile(fmt.Sprintf("/proc/%d/environ", pid))
-	args := strings.Split(strings.TrimSuffix(string(line), "\x00"), "\x00")
-	if err != nil || err2 != nil || len(args) < 2 || args[1] != "server" {
+	proc, err := procfs.NewProc(pid)
+	if err != nil {
+		return o, false
+	}
+	args, argsErr := proc.CmdLine()
+	environ, environErr := proc.Environ()
+	if argsErr != nil || environErr != nil || len(args) < 2 || args[1] != "server" {
 		return o, false
 	}
 	f := pflag.NewFlagSet("server", pflag.ContinueOnError)
 	var replace bool
 	serverFlags(f, &o, &replace)
-	if f.Parse(args[2:]) != nil {
+	// CmdLine drops empty arguments at the end, but the last flag may have an empty value.
+	if f.Parse(append(args[2:], "")) != nil {
 		return settings.Options{}, false // the flags of another release
 	}
-	o.Clustered, o.Environ = hasClusterFlags(f, o), strings.Split(string(environ), "\x00")
+	o.Clustered = hasClusterFlags(f, o)
+	o.Environ = environ
 	return o, true
 }
 

@@ -1,7 +1,6 @@
 package machine
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"iter"
@@ -11,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/prometheus/procfs"
 
 	"nactor/internal/migrate/machine/launcher"
 	"nactor/internal/settings"
@@ -36,11 +37,11 @@ func FindJava(home string) (java *Process, javaErr error) {
 	if err != nil {
 		return nil, err
 	}
-	for dir, args := range commandLines() {
-		if path, ok := homeOf(args, dir+"/cwd"); !ok || !sameDir(path, want) {
+	for proc, args := range javaProcesses() {
+		if path, ok := homeOf(args, procDir(proc)+"/cwd"); !ok || !sameDir(path, want) {
 			continue
 		}
-		p, err := readProcess(dir, args)
+		p, err := readProcess(proc, args)
 		switch {
 		case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ESRCH):
 		case java == nil:
@@ -54,52 +55,53 @@ func FindJava(home string) (java *Process, javaErr error) {
 
 // findOpenFile returns the path of the file with this name that the process has open, or "".
 func (p *Process) findOpenFile(name string) string {
-	dir := "/proc/" + strconv.Itoa(p.PID) + "/fd/"
-	descriptors, _ := os.ReadDir(dir) // none if it has exited
-	for _, fd := range descriptors {
-		if path, err := os.Readlink(dir + fd.Name()); err == nil && filepath.Base(path) == name {
+	proc, err := procfs.NewProc(p.PID)
+	if err != nil {
+		return ""
+	}
+	paths, _ := proc.FileDescriptorTargets() // none if it has exited
+	for _, path := range paths {
+		if filepath.Base(path) == name {
 			return path
 		}
 	}
 	return ""
 }
 
-// commandLines yields each process's directory in /proc, and its arguments.
-func commandLines() iter.Seq2[string, []string] {
-	return func(yield func(string, []string) bool) {
-		dirs, _ := filepath.Glob("/proc/[0-9]*") // the pattern is well formed
-		for _, dir := range dirs {
-			line, _ := os.ReadFile(filepath.Join(dir, "cmdline")) // empty if it has exited or is exiting
-			if len(line) > 0 && !yield(dir, splitNUL(line)) {
+// javaProcesses yields the processes that run Java, with their arguments.
+func javaProcesses() iter.Seq2[procfs.Proc, []string] {
+	return func(yield func(procfs.Proc, []string) bool) {
+		procs, _ := procfs.AllProcs() // the system may have no /proc
+		for _, proc := range procs {
+			args, _ := proc.CmdLine() // empty if it has exited or is exiting
+			if len(args) > 0 && isJava(args) && !yield(proc, args) {
 				return
 			}
 		}
 	}
 }
 
+func procDir(proc procfs.Proc) string { return "/proc/" + strconv.Itoa(proc.PID) }
+
 // CheckNoStrayJava returns an error if the jar of a home runs without naming the home. Such a Nacos has
 // its data elsewhere, and [FindJava] does not find it.
 func CheckNoStrayJava(home string) error {
-	for dir, args := range commandLines() {
-		if _, hasHome := homeOf(args, dir); hasHome || !isJava(args) {
+	for proc, args := range javaProcesses() {
+		if _, hasHome := homeOf(args, procDir(proc)); hasHome {
 			continue
 		}
 		c := Command{Args: args}
-		c.Dir, _ = os.Readlink(filepath.Join(dir, "cwd")) // only a relative path needs it
+		c.Dir, _ = proc.Cwd() // only a relative path needs it
 		if jar := c.jarFile(); jar != "" && sameFile(filepath.Dir(jar), filepath.Join(home, "target")) {
-			return Usagef("no Java node was found in %s: process %s runs its jar without -Dnacos.home, and so keeps its data in ~/nacos. "+
+			return Usagef("no Java node was found in %s: process %d runs its jar without -Dnacos.home, and so keeps its data in ~/nacos. "+
 				"Stop it, move its data and settings into this home, and start it with %s; a unit needs Type=forking and that command as ExecStart",
-				home, filepath.Base(dir), installation{home: home, java: &Process{Command: c}}.startCommand())
+				home, proc.PID, installation{home: home, java: &Process{Command: c}}.startCommand())
 		}
 	}
 	return nil
 }
 
 func isJava(args []string) bool { return strings.HasPrefix(filepath.Base(args[0]), "java") }
-
-func splitNUL(list []byte) []string {
-	return strings.Split(string(bytes.TrimSuffix(list, []byte{0})), "\x00")
-}
 
 // homeOf returns the Nacos home in a command line, if it is that of a Java node.
 func homeOf(args []string, dir string) (home string, ok bool) {
@@ -118,29 +120,26 @@ func sameDir(name, resolved string) bool {
 	return err == nil && path == resolved
 }
 
-// readProcess reads a process from its directory in /proc.
-func readProcess(dir string, args []string) (*Process, error) {
-	pid, err := strconv.Atoi(filepath.Base(dir))
+func readProcess(proc procfs.Proc, args []string) (*Process, error) {
+	info, err := os.Stat(procDir(proc))
 	if err != nil {
 		return nil, err
 	}
-	info, err := os.Stat(dir)
-	if err != nil {
-		return nil, err
-	}
-	p := &Process{PID: pid, UID: ownerOf(info), Unit: launcher.Unit(pid), Command: Command{Args: args}, Partial: true}
+	p := &Process{PID: proc.PID, UID: ownerOf(info), Unit: launcher.Unit(proc.PID), Command: Command{Args: args}, Partial: true}
 	if p.UID != os.Geteuid() && os.Geteuid() != 0 {
 		return p, nil // another user's environment is not readable
 	}
-	env, err := os.ReadFile(filepath.Join(dir, "environ"))
+	env, err := proc.Environ()
 	if err != nil {
 		return p, err
 	}
-	p.Command.Env = splitNUL(env)
-	if env, err := os.ReadFile(filepath.Join(dir, "..", "1", "environ")); err == nil {
-		p.InitEnv = splitNUL(env)
+	p.Command.Env = env
+	if first, err := procfs.NewProc(1); err == nil {
+		if env, err := first.Environ(); err == nil {
+			p.InitEnv = env
+		}
 	}
-	p.Command.Dir, err = os.Readlink(filepath.Join(dir, "cwd"))
+	p.Command.Dir, err = os.Readlink(procDir(proc) + "/cwd") // unlike Proc.Cwd, it reports a process that has exited
 	p.Partial = err != nil
 	return p, err
 }

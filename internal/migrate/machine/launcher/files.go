@@ -31,7 +31,7 @@ func (sys system) bootScripts() []*Launcher {
 func (sys system) nearbyScripts(pid int) []*Launcher {
 	var files []string
 	for _, dir := range []string{
-		filepath.Join(sys.home, "bin"), sys.home, filepath.Dir(sys.home), sys.procFile(pid, "cwd"),
+		filepath.Join(sys.home, "bin"), sys.home, filepath.Dir(sys.home), sys.workingDir(pid),
 		filepath.Join(sys.root, "usr/local/bin"), filepath.Join(sys.root, "etc/init.d"),
 	} {
 		entries, _ := os.ReadDir(dir) // it may not exist

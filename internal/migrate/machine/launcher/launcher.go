@@ -70,7 +70,8 @@ func (s Survey) Find(name string) *Launcher {
 func Inspect(home string, pid int) Survey {
 	sys := system{root: "/", home: home, output: output}
 	// Root may run a preflight check, but a replacement runs as the server's user.
-	if status := sys.readProc(pid, "status"); os.Geteuid() != 0 || (status != "" && !strings.Contains(status, rootUID)) {
+	serverIsUnprivileged := sys.process(pid).pid != 0 && !sys.runsAsRoot(pid)
+	if os.Geteuid() != 0 || serverIsUnprivileged {
 		sys.sudo = "sudo -n "
 	}
 	return sys.inspect(pid)

@@ -48,7 +48,7 @@ func newSystem(t *testing.T, all ...files) system {
 func running(pid, parent int, unit, command string, env ...string) files {
 	dir, args := fmt.Sprint("proc/", pid), strings.Fields(command)
 	return files{
-		dir + "/stat":    fmt.Sprintf("%d (%s) S %d %[1]d", pid, filepath.Base(args[0]), parent),
+		dir + "/stat":    fmt.Sprintf("%d (%s) S %d %[1]d", pid, filepath.Base(args[0]), parent) + strings.Repeat(" 0", 47),
 		dir + "/cmdline": strings.Join(args, "\x00"),
 		dir + "/environ": strings.Join(append(env, "A=b"), "\x00"),
 		dir + "/cgroup":  "0::/system.slice/" + unit + ".service\n",
@@ -143,7 +143,7 @@ func TestInspect(t *testing.T) {
 	}
 }
 
-func TestParseCgroups(t *testing.T) {
+func TestUnitOf(t *testing.T) {
 	for cgroups, want := range map[string]unitID{
 		"0::/system.slice/nacos.service\n":                                 {name: "nacos.service"},
 		"0::/apps.slice/nacos@1.service\n":                                 {name: "nacos@1.service"},
@@ -154,7 +154,7 @@ func TestParseCgroups(t *testing.T) {
 		"0::/user.slice/user-0.slice/user@0.service/app.slice/x.service\n": {"x.service", true},
 		"0::/\n": {},
 	} {
-		if got := parseCgroups(cgroups); got != want {
+		if got := newSystem(t, files{"proc/9/cgroup": cgroups}).unitOf(9); got != want {
 			t.Errorf("%q belongs to %v, want %v", cgroups, got, want)
 		}
 	}
@@ -205,7 +205,8 @@ func TestTrace(t *testing.T) {
 		trace := sys.trace(shell.Shell{}, 0, sys.root+"/srv/run")
 		got := strings.Repeat("search", len(trace.Searches)) + strings.Repeat("wipe", len(trace.Wipes))
 		for _, c := range trace.Calls {
-			if got += string(c.Target); c.Target == Startup {
+			got += string(c.Target)
+			if c.Target == Startup {
 				got += " " + strings.Join(c.Args, " ")
 			}
 		}

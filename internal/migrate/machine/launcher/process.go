@@ -1,57 +1,75 @@
 package launcher
 
 import (
-	"os"
+	"cmp"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
+
+	"github.com/prometheus/procfs"
 )
 
 // process is what /proc shows to every user. It is zero if the process is gone.
 type process struct {
 	pid, parent, group int
 	name               string
-	args               []string
+	args               []string // of a live process, at least one
 }
 
-// rootUID is in the status of a process that runs as root.
-const rootUID = "\nUid:\t0\t"
+func (sys system) procFS() (procfs.FS, error) { return procfs.NewFS(filepath.Join(sys.root, "proc")) }
 
-func (sys system) procFile(pid int, name string) string {
-	return filepath.Join(sys.root, "proc", strconv.Itoa(pid), name)
-}
-
-func (sys system) readProc(pid int, name string) string {
-	data, _ := os.ReadFile(sys.procFile(pid, name)) // it may have exited, or belong to another user
-	return string(data)
+// readProc returns a property of a process, or the zero value if the process has exited or belongs to another user.
+func readProc[T any](sys system, pid int, read func(procfs.Proc) (T, error)) (value T) {
+	fs, err := sys.procFS()
+	if err != nil {
+		return value
+	}
+	p, err := fs.Proc(pid)
+	if err != nil {
+		return value
+	}
+	value, _ = read(p)
+	return value
 }
 
 func (sys system) process(pid int) process {
-	stat := sys.readProc(pid, "stat") // pid (name) state parent group …
-	begin, end := strings.Index(stat, "("), strings.LastIndex(stat, ")")
-	fields := strings.Fields(stat[end+1:])
-	if begin < 0 || len(fields) < 3 || fields[0] == "Z" {
+	stat := readProc(sys, pid, procfs.Proc.Stat)
+	if stat.PID == 0 || stat.State == "Z" {
 		return process{}
 	}
-	p := process{pid: pid, name: stat[begin+1 : end], args: strings.Split(sys.readProc(pid, "cmdline"), "\x00")}
-	p.parent, _ = strconv.Atoi(fields[1])
-	p.group, _ = strconv.Atoi(fields[2])
-	return p
+	args := readProc(sys, pid, procfs.Proc.CmdLine)
+	if len(args) == 0 { // a kernel thread
+		args = []string{stat.Comm}
+	}
+	return process{pid: pid, parent: stat.PPID, group: stat.PGRP, name: stat.Comm, args: args}
 }
 
 func (sys system) processes() (all []process) {
-	for _, dir := range sys.glob("proc/[0-9]*") {
-		pid, _ := strconv.Atoi(filepath.Base(dir))
-		if p := sys.process(pid); p.pid != 0 {
+	fs, err := sys.procFS()
+	if err != nil {
+		return nil
+	}
+	procs, _ := fs.AllProcs() // a launcher may be missed in any case
+	slices.SortFunc(procs, func(a, b procfs.Proc) int { return cmp.Compare(a.PID, b.PID) })
+	for _, proc := range procs {
+		if p := sys.process(proc.PID); p.pid != 0 {
 			all = append(all, p)
 		}
 	}
 	return all
 }
 
+// runsAsRoot reports whether a process exists, and root is its real user.
+func (sys system) runsAsRoot(pid int) bool {
+	status := readProc(sys, pid, procfs.Proc.NewStatus)
+	return status.PID != 0 && status.UIDs[0] == 0
+}
+
+// workingDir returns "" if the directory of a process cannot be read.
+func (sys system) workingDir(pid int) string { return readProc(sys, pid, procfs.Proc.Cwd) }
+
 func (sys system) getenv(pid int, name string) string {
-	for variable := range strings.SplitSeq(sys.readProc(pid, "environ"), "\x00") {
+	for _, variable := range readProc(sys, pid, procfs.Proc.Environ) {
 		if value, found := strings.CutPrefix(variable, name+"="); found {
 			return value
 		}
@@ -81,8 +99,10 @@ type lineage struct {
 
 func (sys system) lineage(pid int) *lineage {
 	l := &lineage{server: sys.process(pid)}
-	for l.parent = sys.process(l.server.parent); l.parent.pid > 1 && l.parent.isAny(wrappers); l.parent = sys.process(l.parent.parent) {
+	l.parent = sys.process(l.server.parent)
+	for l.parent.pid > 1 && l.parent.isAny(wrappers) {
 		l.wrappers = append(l.wrappers, l.parent)
+		l.parent = sys.process(l.parent.parent)
 	}
 	return l
 }

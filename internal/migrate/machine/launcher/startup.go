@@ -133,6 +133,6 @@ func (s JavaStartup) Started(env []string) (started, known bool) {
 	lacks := func(name string) bool {
 		return !slices.ContainsFunc(env, func(variable string) bool { return strings.HasPrefix(variable, name+"=") })
 	}
-	known = len(s.exports) > 0 && len(env) > 0
+	known = len(s.exports) > 0 && env != nil
 	return known && !slices.ContainsFunc(s.exports, lacks), known
 }

@@ -2,7 +2,6 @@ package launcher
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -47,7 +46,7 @@ func (sys system) programsOf(daemon process, server *lineage, processes []proces
 	if config != standard {
 		control += "-c " + config + " "
 	}
-	if strings.Contains(sys.readProc(daemon.pid, "status"), rootUID) {
+	if sys.runsAsRoot(daemon.pid) {
 		control = sys.sudo + control
 	}
 	sections := readPrograms(config)
@@ -125,8 +124,7 @@ func (sys system) configOption(daemon process) string {
 	if m == nil {
 		return ""
 	}
-	dir, _ := os.Readlink(sys.procFile(daemon.pid, "cwd")) // only a relative path needs it
-	return inDir(dir, m[1])
+	return inDir(sys.workingDir(daemon.pid), m[1])
 }
 
 // section is one of an INI file, whose name it has under fileKey.

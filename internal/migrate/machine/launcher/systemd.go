@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/prometheus/procfs"
+
 	"nactor/internal/sys/shell"
 )
 
@@ -22,13 +24,11 @@ type unitID struct {
 // Unit returns the systemd service that a process belongs to, or "". It need not be the process's own.
 func Unit(pid int) string { return system{root: "/"}.unitOf(pid).name }
 
-func (sys system) unitOf(pid int) unitID { return parseCgroups(sys.readProc(pid, "cgroup")) }
-
-func parseCgroups(cgroups string) unitID {
-	for line := range strings.Lines(cgroups) {
-		isSystemds := strings.HasPrefix(line, "0::") || strings.Contains(line, ":name=systemd:")
-		if name := filepath.Base(strings.TrimSpace(line)); isSystemds && strings.HasSuffix(name, ".service") {
-			return unitID{name, strings.Contains(line, "/user@")}
+func (sys system) unitOf(pid int) unitID {
+	for _, group := range readProc(sys, pid, procfs.Proc.Cgroups) {
+		isSystemds := group.HierarchyID == 0 || slices.Contains(group.Controllers, "name=systemd")
+		if isSystemds && strings.HasSuffix(group.Path, ".service") {
+			return unitID{filepath.Base(group.Path), strings.Contains(group.Path, "/user@")}
 		}
 	}
 	return unitID{}
