@@ -2,66 +2,23 @@ package wire
 
 import (
 	"bytes"
+	"encoding/json/jsontext"
 	"math"
 	"strconv"
-	"unicode/utf8"
 
 	"nactor/internal/naming"
 )
 
-// AppendString appends s as a JSON string.
+// AppendString appends s as a JSON string. Invalid UTF-8 becomes U+FFFD.
 func AppendString(dst []byte, s string) []byte {
-	dst = append(dst, '"')
-	dst = appendEscaped(dst, s)
-	return append(dst, '"')
+	dst, _ = jsontext.AppendQuote(dst, s) // the error only reports such a replacement
+	return dst
 }
-
-// plain marks the ASCII bytes that need no escaping in a JSON string. Bytes from 0x80 up are
-// decoded as runes.
-var plain = func() (t [256]bool) {
-	for c := 0x20; c < utf8.RuneSelf; c++ {
-		t[c] = c != '"' && c != '\\'
-	}
-	return t
-}()
 
 // appendEscaped appends s escaped for a JSON string, without the quotes.
 func appendEscaped(dst []byte, s string) []byte {
-	start := 0
-	for i := 0; i < len(s); {
-		c := s[i]
-		if plain[c] {
-			i++
-			continue
-		}
-		if c >= utf8.RuneSelf {
-			r, n := utf8.DecodeRuneInString(s[i:])
-			if r == utf8.RuneError && n == 1 {
-				dst = append(dst, s[start:i]...)
-				dst = append(dst, "\uFFFD"...)
-				start = i + 1
-			}
-			i += n
-			continue
-		}
-		dst = append(dst, s[start:i]...)
-		switch c {
-		case '"', '\\':
-			dst = append(dst, '\\', c)
-		case '\n':
-			dst = append(dst, '\\', 'n')
-		case '\r':
-			dst = append(dst, '\\', 'r')
-		case '\t':
-			dst = append(dst, '\\', 't')
-		default:
-			const hex = "0123456789ABCDEF"
-			dst = append(dst, '\\', 'u', '0', '0', hex[c>>4], hex[c&15])
-		}
-		i++
-		start = i
-	}
-	return append(dst, s[start:]...)
+	quoted := AppendString(dst, s)
+	return append(quoted[:len(dst)], quoted[len(dst)+1:len(quoted)-1]...)
 }
 
 // AppendDouble appends f as Java's Double.toString: 1.0, 0.001, 1.0E7. JSON has no NaN and

@@ -240,7 +240,7 @@ func TestSelector(t *testing.T) {
 
 func TestString(t *testing.T) {
 	for in, want := range map[string]string{
-		"": `""`, "a<b>&'c": `"a<b>&'c"`, "\x00\x1f\n\r\t": `"\u0000\u001F\n\r\t"`, `"\`: `"\"\\"`,
+		"": `""`, "a<b>&'c": `"a<b>&'c"`, "\x00\x1f\n\r\t": `"\u0000\u001f\n\r\t"`, `"\`: `"\"\\"`,
 		"é世🚀": `"é世🚀"`, "\u2028": "\"\u2028\"", "\xff": "\"\uFFFD\"", "a\xc3": "\"a\uFFFD\"", "\xed\xa0\x80": "\"\uFFFD\uFFFD\uFFFD\"", "\uFFFD": "\"\uFFFD\"", "\x7f": "\"\x7f\"",
 	} {
 		if got := string(AppendString(nil, in)); got != want {
