@@ -15,8 +15,8 @@ import (
 	"nactor/internal/sys/jsonlimit"
 )
 
-// maxPooledBody is the largest body that go-json decodes. It is several times faster than
-// encoding/json, but its pooled buffers never shrink.
+// maxPooledBody is the largest body that go-json decodes. With json/v2, a registration would
+// take about 4% more CPU time. But the pooled buffers of go-json never shrink.
 const maxPooledBody = 64 << 10
 
 // unmarshalLenient is like [json.Unmarshal], but converts between strings, numbers and booleans as
@@ -75,7 +75,8 @@ func coerceObject(object json.RawMessage, t reflect.Type) (json.RawMessage, erro
 		if valueType == nil {
 			continue
 		}
-		if value, err = coerce(value, valueType); err != nil {
+		value, err = coerce(value, valueType)
+		if err != nil {
 			return nil, fmt.Errorf("%.40s: %w", name, err)
 		}
 		quoted, _ := json.Marshal(name) // a string cannot fail

@@ -6,8 +6,9 @@ import (
 )
 
 // plainObject is the fast path for the metadata of nearly all registrations: a JSON object of
-// strings without escapes. With encoding/json, parsing takes a tenth of a registration's time. It
-// returns false for any other input, valid or not. The pairs share memory with s.
+// strings without escapes. With jsontext.Decoder, a registration with a few keys would take up to 2%
+// more CPU time, and one with the 20 keys of a Dubbo provider about 4% more. plainObject returns false
+// for any other input, valid or not. The pairs share memory with s.
 func plainObject(s string) ([]Pair, bool) {
 	rest, ok := consumeByte(s, '{')
 	if !ok || !utf8.ValidString(s) {
@@ -15,22 +16,18 @@ func plainObject(s string) ([]Pair, bool) {
 	}
 	pairs := make([]Pair, 0, strings.Count(rest, `"`)/4)
 	for {
-		var p Pair
-		if p.Key, rest, ok = plainString(rest); !ok {
+		key, afterKey, hasKey := plainString(rest)
+		afterColon, hasColon := consumeByte(afterKey, ':')
+		value, afterValue, hasValue := plainString(afterColon)
+		if !hasKey || !hasColon || !hasValue {
 			return nil, false
 		}
-		if rest, ok = consumeByte(rest, ':'); !ok {
-			return nil, false
-		}
-		if p.Value, rest, ok = plainString(rest); !ok {
-			return nil, false
-		}
-		pairs = append(pairs, p)
-		if next, more := consumeByte(rest, ','); more {
+		pairs = append(pairs, Pair{key, value})
+		if next, more := consumeByte(afterValue, ','); more {
 			rest = next
 			continue
 		}
-		rest, ok = consumeByte(rest, '}')
+		rest, ok = consumeByte(afterValue, '}')
 		return pairs, ok && skipSpace(rest) == ""
 	}
 }

@@ -13,6 +13,9 @@ const javaBlanks = " \t\f"
 
 // parseProperties parses the format of java.util.Properties, without expanding references. Unlike
 // Java, it trims unescaped trailing white space from values, which is never intended.
+//
+// magiconair/properties would misread files that Java reads: it rejects a line of "=====" and a
+// backslash at the end of the file, and loses the characters that take two \u escapes.
 func parseProperties(text string) (map[string]string, error) {
 	m := map[string]string{}
 	text = textfile.NormalizeNewlines(text)

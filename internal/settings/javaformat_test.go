@@ -21,6 +21,7 @@ func TestJavaFormat(t *testing.T) {
 		{"k=v  \t", "v"}, // Java keeps the blanks
 		{"k=v\\   ", "v "},
 		{"k=a\\", "a"},
+		{"=====\nk=v", "v"},
 	} {
 		m, err := parseProperties(tt.text)
 		if err != nil || m["k"] != tt.want {
