@@ -206,7 +206,8 @@ func (c *client) batchListen(_ context.Context, r *request) (response, error) {
 		} else if err == nil {
 			differs, err = c.listen(caller, l.configName, md5)
 		}
-		switch rejection = cmp.Or(rejection, err); {
+		rejection = cmp.Or(rejection, err)
+		switch {
 		case err != nil && strings.HasPrefix(c.version, pythonSDK):
 		case differs:
 			changed = append(changed, l.configName)
@@ -238,8 +239,11 @@ func (c *client) listen(caller configs.Caller, name configName, md5 string) (dif
 		sub.config = config
 	} else if len(c.configs) >= maxSubscriptions {
 		err = errdefs.Rejected("this client has reached the limit of %d config listeners", maxSubscriptions)
-	} else if err = c.transport.holding.Subscribe(admission.SubscriptionCost); err == nil {
-		c.configs[key] = &subscription{config: config, index: -1}
+	} else {
+		err = c.transport.holding.Subscribe(admission.SubscriptionCost)
+		if err == nil {
+			c.configs[key] = &subscription{config: config}
+		}
 	}
 	c.mu.Unlock()
 	if err != nil { // the SDK retries every 5 s, and gets the changes that way

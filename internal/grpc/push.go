@@ -134,7 +134,7 @@ func (c *client) addSubscription(key naming.Key, clusters string, user auth.Iden
 			c.mu.Unlock()
 			return err
 		}
-		sub = &subscription{key: key, index: -1}
+		sub = &subscription{key: key}
 		c.subs[key] = sub
 	}
 	sub.clusters, sub.user = clusters, user
@@ -329,8 +329,8 @@ func newPush(kind, id, module string) *message {
 // firstDue returns the first subscription in the queue that is due for a push, or nil and how long
 // to wait. It also handles ack timeouts. c.mu must be held.
 func (c *client) firstDue(q *pushQueue, now time.Time) (*subscription, time.Duration) {
-	for len(*q) > 0 {
-		next := (*q)[0]
+	for q.first() != nil {
+		next := q.first()
 		if wait := next.dueAt().Sub(now); wait > 0 {
 			return nil, wait
 		}

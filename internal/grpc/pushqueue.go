@@ -1,8 +1,9 @@
 package grpc
 
 import (
-	"container/heap"
 	"time"
+
+	"github.com/tidwall/btree"
 
 	"nactor/internal/auth"
 	"nactor/internal/naming"
@@ -50,7 +51,8 @@ type subscription struct {
 	hold        pushhold.Hold // delays a list that has lost most of its instances
 	backoff     time.Duration // delay before a config change is notified again
 	lastRefTime int64         // last lastRefTime sent to the client, in ms
-	index       int           // in the pushQueue; -1 if not queued
+	queuedFor   time.Time     // its place in the pushQueue: dueAt at the last update
+	ticket      uint64        // orders the subscriptions that are due at once; 0 if not queued
 }
 
 // dueAt returns when the subscription next needs attention.
@@ -65,47 +67,49 @@ func (s *subscription) dueAt() time.Time {
 }
 
 // pushQueue holds a client's subscriptions that have a push or an ack timeout pending, earliest
-// first. It is a heap because a client may have thousands. It implements [heap.Interface].
-type pushQueue []*subscription
-
-func (q pushQueue) Len() int           { return len(q) }
-func (q pushQueue) Less(i, j int) bool { return q[i].dueAt().Before(q[j].dueAt()) }
-func (q pushQueue) Swap(i, j int) {
-	q[i], q[j] = q[j], q[i]
-	q[i].index, q[j].index = i, j
+// first. A client may have thousands. The zero value is ready to use.
+type pushQueue struct {
+	tree    *btree.BTreeG[*subscription] // nil until a subscription is queued
+	tickets uint64                       // the last that was given out
 }
 
-func (q *pushQueue) Push(s any) {
-	sub := s.(*subscription)
-	sub.index = len(*q)
-	*q = append(*q, sub)
-}
-
-func (q *pushQueue) Pop() any {
-	last := len(*q) - 1
-	sub := (*q)[last]
-	(*q)[last] = nil
-	*q = (*q)[:last]
-	sub.index = -1
-	return sub
+func queuedEarlier(a, b *subscription) bool {
+	order := a.queuedFor.Compare(b.queuedFor)
+	return order < 0 || (order == 0 && a.ticket < b.ticket)
 }
 
 // update inserts, moves or removes s according to its current state.
 func (q *pushQueue) update(s *subscription) {
-	switch queued := s.pendingID != "" || s.dirty || !s.forceAt.IsZero(); {
-	case queued && s.index < 0:
-		heap.Push(q, s)
-	case queued:
-		heap.Fix(q, s.index)
-	case s.index >= 0:
-		heap.Remove(q, s.index)
+	if s.ticket != 0 {
+		q.tree.Delete(s)
+		s.ticket = 0
 	}
+	needsAttention := s.pendingID != "" || s.dirty || !s.forceAt.IsZero()
+	if !needsAttention {
+		return
+	}
+	if q.tree == nil {
+		q.tree = btree.NewBTreeGOptions(queuedEarlier, btree.Options{NoLocks: true})
+	}
+	q.tickets++
+	s.queuedFor = s.dueAt()
+	s.ticket = q.tickets
+	q.tree.Set(s)
+}
+
+// first returns the subscription that is due first, or nil.
+func (q *pushQueue) first() *subscription {
+	if q.tree == nil {
+		return nil
+	}
+	s, _ := q.tree.Min()
+	return s
 }
 
 // delay returns how long it is until the first subscription is due.
-func (q pushQueue) delay() time.Duration {
-	if len(q) == 0 {
-		return never
+func (q *pushQueue) delay() time.Duration {
+	if s := q.first(); s != nil {
+		return time.Until(s.dueAt())
 	}
-	return time.Until(q[0].dueAt())
+	return never
 }

@@ -172,18 +172,18 @@ func TestPushQueue(t *testing.T) {
 			}
 		}
 		for k := range changed {
-			if sub := c.subs[k]; sub.index < 0 {
+			if sub := c.subs[k]; sub.ticket == 0 {
 				t.Fatalf("a change of %s was lost", k.Name)
 			}
 		}
-		for i, sub := range c.serviceQueue {
-			if sub.index != i || c.subs[sub.key] != sub || !sub.dirty && sub.pendingID == "" && sub.forceAt.IsZero() {
+		for i, sub := range c.serviceQueue.tree.Items() {
+			if !sub.queuedFor.Equal(sub.dueAt()) || c.subs[sub.key] != sub || !sub.dirty && sub.pendingID == "" && sub.forceAt.IsZero() {
 				t.Fatalf("index %d holds %+v", i, sub)
 			}
 		}
 	}
 	// Every change is eventually pushed.
-	for push, delay := c.nextPush(now); len(c.serviceQueue) > 0; push, delay = c.nextPush(now) {
+	for push, delay := c.nextPush(now); c.serviceQueue.first() != nil; push, delay = c.nextPush(now) {
 		if push == nil {
 			now = now.Add(delay)
 		}

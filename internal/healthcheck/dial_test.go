@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
-	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -339,7 +338,7 @@ func TestSpecOf(t *testing.T) {
 func (p *Prober) makeAllDue() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, t := range slices.Clone(p.due.heap) {
+	for _, t := range p.due.Items() {
 		p.due.remove(t)
 		p.enqueue(t, 0)
 	}

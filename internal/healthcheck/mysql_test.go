@@ -271,7 +271,8 @@ func TestMySQLConcurrency(t *testing.T) {
 		var in []*naming.Instance
 		for i := range 200 {
 			s := persistent(fmt.Sprintf("10.0.0.%03d", i), true)
-			if s.Port = 3306; i == 100 {
+			s.Port = 3306
+			if i == 100 {
 				s.Port, s.Cluster = 80, "web"
 			}
 			in = append(in, s)
@@ -294,8 +295,8 @@ func TestMySQLConcurrency(t *testing.T) {
 		advance(time.Minute)
 		w.Prober.mu.Lock()
 		defer w.Prober.mu.Unlock()
-		if w.mysqlRunning != 0 || len(w.mysqlWaiting) != 0 || len(w.due.heap)+int(running.Load()) != 40 {
-			t.Errorf("%d running, %d waiting, %d in the queue", w.mysqlRunning, len(w.mysqlWaiting), len(w.due.heap))
+		if w.mysqlRunning != 0 || len(w.mysqlWaiting) != 0 || w.due.Len()+int(running.Load()) != 40 {
+			t.Errorf("%d running, %d waiting, %d in the queue", w.mysqlRunning, len(w.mysqlWaiting), w.due.Len())
 		}
 	})
 }

@@ -92,7 +92,7 @@ type target struct {
 
 	interval time.Duration // adaptive; Nacos's checkRtNormalized
 	due      time.Duration // relative to Prober.started
-	index    int           // in Prober.due; -1 if not queued
+	ticket   uint64        // orders the targets that are due at once; 0 if not queued
 }
 
 // New starts a prober that watches nothing yet. The caller must call Stop.
@@ -113,7 +113,7 @@ func New(cfg Config) *Prober {
 		cfg.Dial = dialer(cfg.AllowThisHost)
 	}
 	p := &Prober{
-		cfg: cfg, started: time.Now(),
+		cfg: cfg, started: time.Now(), due: newQueue(),
 		slots: make(chan struct{}, cfg.Concurrency), wake: wake.New(),
 		services: make(map[naming.Key]*service), params: intervalParamsOf(cfg.Switches()),
 	}
@@ -211,7 +211,7 @@ func (p *Prober) watch(v *naming.View, n int, jitter time.Duration) {
 			old = old[1:]
 			continue
 		}
-		t := &target{key: v.Key, addr: in.Addr(), plan: pl, healthy: in.Healthy, index: -1}
+		t := &target{key: v.Key, addr: in.Addr(), plan: pl, healthy: in.Healthy}
 		t.interval = firstCheckDelay + rand.N(rand.N(max(jitter, 1))+1)
 		p.targets++
 		targets = append(targets, t)

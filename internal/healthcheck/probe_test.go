@@ -109,7 +109,8 @@ func TestStreak(t *testing.T) {
 		w := start(t, Config{})
 		n := 0
 		w.dialFn = func(context.Context, string) (net.Conn, error) {
-			if n++; n%3 == 0 {
+			n++
+			if n%3 == 0 {
 				return eofConn{}, nil
 			}
 			return nil, errors.New("reset")
@@ -226,7 +227,8 @@ func TestWhatIsWatched(t *testing.T) {
 				advance(firstCheckBy)
 				d, _ := w.drain()
 				slices.Sort(d)
-				if d = slices.Compact(d); !slices.Equal(d, c.want) {
+				d = slices.Compact(d)
+				if !slices.Equal(d, c.want) {
 					t.Errorf("checked %v, want %v", d, c.want)
 				}
 			})
@@ -253,11 +255,12 @@ func TestViewsReplaceEachOther(t *testing.T) {
 			advance(firstCheckBy)
 			d, _ := w.drain()
 			slices.Sort(d)
-			if d = slices.Compact(d); !slices.Equal(d, want) {
+			d = slices.Compact(d)
+			if !slices.Equal(d, want) {
 				t.Errorf("checked %v, want %v", d, want)
 			}
-			if s := w.Stats(); s.Instances != len(want) || len(w.due.heap) != len(want) {
-				t.Errorf("%+v, %d in the queue, want %d", s, len(w.due.heap), len(want))
+			if s := w.Stats(); s.Instances != len(want) || w.due.Len() != len(want) {
+				t.Errorf("%+v, %d in the queue, want %d", s, w.due.Len(), len(want))
 			}
 		}
 		a, b, c, e := persistent("10.0.0.1", true), persistent("10.0.0.2", true), persistent("10.0.0.3", true), persistent("10.0.0.4", true)
@@ -317,7 +320,7 @@ func TestChangeDuringCheck(t *testing.T) {
 				}
 				w.Prober.mu.Lock()
 				defer w.Prober.mu.Unlock()
-				if n := len(w.due.heap); n > w.targets {
+				if n := w.due.Len(); n > w.targets {
 					t.Errorf("%d are queued, %d are watched", n, w.targets)
 				}
 			})
@@ -383,7 +386,7 @@ func TestIntervals(t *testing.T) {
 				g.interval = 2 * time.Second
 				w.Prober.mu.Unlock()
 				w.check(g)
-				if g.interval != c.want || g.due != time.Since(w.started)+c.want || g.index < 0 {
+				if g.interval != c.want || g.due != time.Since(w.started)+c.want || g.ticket == 0 {
 					t.Errorf("interval %v, due in %v; want %v", g.interval, g.due-time.Since(w.started), c.want)
 				}
 			})

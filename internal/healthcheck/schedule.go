@@ -1,7 +1,6 @@
 package healthcheck
 
 import (
-	"container/heap"
 	"context"
 	"fmt"
 	"math/rand/v2"
@@ -125,20 +124,19 @@ func (p *Prober) Retune() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.resume(switches)
-	if b := intervalParamsOf(switches); b == p.params {
+	params := intervalParamsOf(switches)
+	if params == p.params {
 		return
-	} else {
-		p.params = b
 	}
+	p.params = params
 	now := time.Since(p.started)
-	for _, t := range p.due.heap {
+	for _, t := range p.due.Items() {
 		limit := max(millis(t.plan.params(switches).Max), minInterval)
 		t.interval = min(t.interval, limit)
 		if t.due-now > limit {
-			t.due = now + rand.N(limit) // jitter
+			p.due.push(t, now+rand.N(limit)) // jitter
 		}
 	}
-	heap.Init(&p.due.heap)
 	p.wake.Send()
 }
 
@@ -163,7 +161,7 @@ func enabled(s *naming.Switches, key naming.Key) bool {
 // enqueue schedules a check. p.mu must be held.
 func (p *Prober) enqueue(t *target, due time.Duration) {
 	p.due.push(t, due)
-	if t.index == 0 {
+	if p.due.first() == t {
 		p.wake.Send()
 	}
 }
