@@ -51,11 +51,14 @@ func newBeatStats() beatStats { return beatStats{latency: histogram()} }
 
 func (s *beatStats) add(later beatStats) {
 	s.latency.Merge(later.latency)
-	s.failovers, s.failed, s.firstErr = s.failovers+later.failovers, s.failed+later.failed, firstError(s.firstErr, later.firstErr)
+	s.failovers += later.failovers
+	s.failed += later.failed
+	s.firstErr = firstError(s.firstErr, later.firstErr)
 	if s.behind == 0 {
 		s.behindSince = later.behindSince
 	}
-	s.late, s.behind = s.late+later.late, s.behind+later.behind
+	s.late += later.late
+	s.behind += later.behind
 }
 
 // beatClients plays 1.x Java clients with one instance each, on one thread. Each registers, and
@@ -111,10 +114,11 @@ type beatLink struct {
 func newBeatClients(ctx context.Context, s target, l *ledger, interval time.Duration, connections int) (*beatClients, error) {
 	addrs := make([]*net.TCPAddr, len(s.addrs))
 	for n, addr := range s.addrs {
-		var err error
-		if addrs[n], err = (overHTTP{}).address(addr); err != nil {
+		to, err := (overHTTP{}).address(addr)
+		if err != nil {
 			return nil, err
 		}
+		addrs[n] = to
 	}
 	g, err := newGenerator(ctx, overHTTP{}, nil, 0)
 	if err != nil {
@@ -127,7 +131,8 @@ func newBeatClients(ctx context.Context, s target, l *ledger, interval time.Dura
 		node := &beatNode{}
 		for range connections {
 			node.free = append(node.free, len(g.conns))
-			g.conns, b.links = append(g.conns, &conn{to: to, session: &httpSession{}}), append(b.links, beatLink{node: n})
+			g.conns = append(g.conns, &conn{to: to, session: &httpSession{}})
+			b.links = append(b.links, beatLink{node: n})
 		}
 		b.nodes = append(b.nodes, node)
 	}
@@ -136,8 +141,10 @@ func newBeatClients(ctx context.Context, s target, l *ledger, interval time.Dura
 
 // takeStats returns the figures since its last call.
 func (b *beatClients) takeStats() beatStats {
-	stats := newBeatStats()
-	b.count(func(s *beatStats) { stats, *s = *s, stats })
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	stats := b.stats
+	b.stats = newBeatStats()
 	return stats
 }
 
@@ -154,10 +161,14 @@ func (b *beatClients) run(ctx context.Context) error {
 	if err := b.poller.tick(beatTick); err != nil {
 		return fmt.Errorf("start a timer: %w", err)
 	}
-	for tick, due := 0, time.Now(); ctx.Err() == nil; {
+	tick := 0
+	due := time.Now() // of that tick
+	for ctx.Err() == nil {
 		if now := time.Now(); !due.After(now) {
-			for ; !due.After(now); tick, due = tick+1, due.Add(beatTick) {
+			for !due.After(now) {
 				b.schedule(tick, due)
+				tick++
+				due = due.Add(beatTick)
 			}
 			b.checkLinks(now)
 		}
@@ -205,10 +216,12 @@ func (b *beatClients) drain() error {
 
 // wait handles one batch of responses.
 func (b *beatClients) wait() error {
-	begin, awake := time.Now(), false
+	begin := time.Now()
+	awake := false
 	wakeUp := func() {
 		if !awake {
-			awake, b.idle = true, b.idle+min(time.Since(begin), maxIdleWait)
+			awake = true
+			b.idle += min(time.Since(begin), maxIdleWait)
 		}
 	}
 	defer wakeUp()
@@ -237,7 +250,8 @@ func (b *beatClients) schedule(tick int, due time.Time) {
 			b.count(func(s *beatStats) { s.late++ })
 		default:
 			b.count(func(s *beatStats) {
-				if s.behind++; s.behind == 1 {
+				s.behind++
+				if s.behind == 1 {
 					s.behindSince = due.Add(-b.interval)
 				}
 			})
@@ -293,7 +307,8 @@ func (b *beatClients) send(i int) {
 	c, l := b.conns[i], &b.links[i]
 	var err error
 	if c.socket == nil {
-		l.connecting, l.deadline = true, time.Now().Add(javaConnectTimeout)
+		l.connecting = true
+		l.deadline = time.Now().Add(javaConnectTimeout)
 		c.socket, err = b.poller.startDial(c.to, i)
 	}
 	if err == nil {
@@ -301,7 +316,8 @@ func (b *beatClients) send(i int) {
 	}
 	switch {
 	case err == nil:
-		l.connecting, l.deadline = false, time.Now().Add(javaReadTimeout)
+		l.connecting = false
+		l.deadline = time.Now().Add(javaReadTimeout)
 	case !l.connecting || !errors.Is(err, syscall.EAGAIN):
 		b.fail(i, fmt.Errorf("send to %s: %w", c.to, err), l.connecting)
 	}
@@ -342,7 +358,8 @@ func (b *beatClients) fail(i int, err error, down bool) {
 	b.conns[i].close()
 	n := b.links[i].node
 	if down {
-		b.nodes[n].downUntil, b.nodes[n].err = time.Now().Add(redialDelay), err
+		b.nodes[n].downUntil = time.Now().Add(redialDelay)
+		b.nodes[n].err = err
 	}
 	b.retry(n, b.release(i), err)
 }
@@ -350,7 +367,8 @@ func (b *beatClients) fail(i int, err error, down bool) {
 // release frees a connection, and returns its request.
 func (b *beatClients) release(i int) beatRequest {
 	l := &b.links[i]
-	l.connecting, l.deadline = false, time.Time{}
+	l.connecting = false
+	l.deadline = time.Time{}
 	b.nodes[l.node].free = append(b.nodes[l.node].free, i)
 	return l.request
 }
@@ -361,12 +379,16 @@ func (b *beatClients) retry(n int, r beatRequest, err error) {
 	if attempts == 1 {
 		attempts = javaMinAttempts
 	}
-	if r.attempts++; r.attempts < attempts {
+	r.attempts++
+	if r.attempts < attempts {
 		b.count(func(s *beatStats) { s.failovers++ })
 		b.enqueue((n+1)%len(b.nodes), r)
 		return
 	}
-	b.count(func(s *beatStats) { s.failed, s.firstErr = s.failed+1, firstError(s.firstErr, err) })
+	b.count(func(s *beatStats) {
+		s.failed++
+		s.firstErr = firstError(s.firstErr, err)
+	})
 	b.finish(r)
 }
 

@@ -66,7 +66,8 @@ func (c *client) wake() {
 // fails.
 func (c *client) sendDue() {
 	defer c.sender.wg.Done()
-	for sent := false; ; {
+	sent := false
+	for {
 		stream, m := c.sender.next(sent)
 		if stream == nil || c.closed.Load() {
 			return
@@ -80,24 +81,30 @@ func (c *client) sendDue() {
 		if m == nil {
 			m = c.nextRevocation()
 		}
-		if sent = m != nil; sent && c.send(stream, m) != nil {
+		sent = m != nil
+		if sent && c.send(stream, m) != nil {
 			c.server.removeClient(c)
 			return
 		}
 	}
 }
 
-// next returns the stream and the next control message, if any. A nil stream ends the goroutine:
-// it has not just sent something and was not woken, or the sender has stopped.
+// next returns the stream and the next control message, if any. There may be more work if the
+// goroutine has just sent a message, or was woken since it last looked. Otherwise, or if the sender
+// has stopped, next returns a nil stream, which ends the goroutine. It clears running under the
+// lock, so a later wake starts a new goroutine.
 func (s *sender) next(sent bool) (stream grpc.ServerStream, control *message) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.running = sent || s.woken; !s.running {
+	mayHaveWork := sent || s.woken
+	if !mayHaveWork {
+		s.running = false
 		return nil, nil
 	}
 	s.woken = false
 	if len(s.controls) > 0 {
-		control, s.controls[0] = s.controls[0][0], s.controls[0][1:]
+		control = s.controls[0][0]
+		s.controls[0] = s.controls[0][1:]
 		if len(s.controls[0]) == 0 {
 			s.controls = s.controls[1:]
 		}

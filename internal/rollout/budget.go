@@ -21,14 +21,14 @@ func (c *client) instancesOf(app App) (n int) {
 // available reports whether an application works at an address. A control that keeps failing is not
 // relied on, even while it is up.
 func (n *census) available(c *client, app App) bool {
-	return !c.down() && c.shows(app) && (c.Canary || !c.flaky(n.m.now))
+	return !c.down() && c.shows(app) && (c.Canary || !c.flaky(n.moment.now))
 }
 
 // measure counts an application's available instances, and those among them that have the old content.
 // Its size also includes the canaries that are down, or each failure would make room for the next.
 // An instance that has come since a canary was chosen takes its place, as in a deployment.
 func (n *census) measure(a *application) {
-	lost := func(c *client) bool { return c.Canary && c.down() && c.FailedAt > n.e.WrittenOff }
+	lost := func(c *client) bool { return c.Canary && c.down() && c.FailedAt > n.evidence.WrittenOff }
 	for _, c := range a.clients {
 		switch {
 		case n.available(c, a.App):

@@ -17,11 +17,12 @@ const (
 	maxStepList = maxList * 3 / 4
 )
 
-// census is the clients of a rollout at one moment, by application.
+// census is the clients of a rollout at one moment, counted by application. Each decision about
+// canaries takes a new census, and changes the rollout through the Record in it.
 type census struct {
 	*Record
-	e *Evidence
-	m moment
+	evidence *Evidence // what is known about the clients
+	moment   moment
 
 	apps      []*application
 	byID      map[App]*application
@@ -55,7 +56,7 @@ type application struct {
 }
 
 func takeCensus(r *Record, e *Evidence, m moment) *census {
-	n := &census{Record: r, e: e, m: m, byID: map[App]*application{}}
+	n := &census{Record: r, evidence: e, moment: m, byID: map[App]*application{}}
 	for i := range e.Clients {
 		c := &e.Clients[i]
 		if !c.Canary && n.tagged(c) {
@@ -110,11 +111,13 @@ func (n *census) tagged(c *client) bool {
 	return len(s.Processes) > 0 && s.holding(n.BaseMD5)+s.holding(center.UnknownMD5) == 0
 }
 
-func (n *census) settled(c *client) bool { return c.Canary || !c.New || n.m.now-c.Since >= settleTime }
+func (n *census) settled(c *client) bool {
+	return c.Canary || !c.New || n.moment.now-c.Since >= settleTime
+}
 
 // justFailed reports whether a canary has failed too recently to be replaced.
 func (n *census) justFailed(c *client) bool {
-	return c.Canary && !c.Excused && c.failures() > 0 && n.m.now-c.FirstAt < n.m.patience()
+	return c.Canary && !c.Excused && c.failures() > 0 && n.moment.now-c.FirstAt < n.moment.patience()
 }
 
 func (n *census) countCanary(c *client) {
@@ -140,7 +143,7 @@ func (n *census) countCanary(c *client) {
 // needsCanary reports whether the step cannot pass without a canary of an application. One that has
 // lost its canaries needs another at once, and all need one in the last step.
 func (n *census) needsCanary(a *application) bool {
-	return (a.tried || n.Step == len(n.Plan.Steps) && a.settled > 0 && a.members > 0) && !slices.Contains(n.e.Waived, a.App)
+	return (a.tried || n.Step == len(n.Plan.Steps) && a.settled > 0 && a.members > 0) && !slices.Contains(n.evidence.Waived, a.App)
 }
 
 // untested returns the applications that need a canary, and have none.
@@ -217,7 +220,7 @@ func (n *census) listLength(c *client) int {
 // candidate returns the control that is best suited as a canary of an application, or nil.
 func (n *census) candidate(a *application) (best *client) {
 	for _, c := range a.clients {
-		fit := !c.Canary && !c.down() && !c.missing() && c.shows(a.App) && n.settled(c) && (!a.shown || !c.flaky(n.m.now))
+		fit := !c.Canary && !c.down() && !c.missing() && c.shows(a.App) && n.settled(c) && (!a.shown || !c.flaky(n.moment.now))
 		if fit && n.spares(a, c, !a.tried) && (best == nil || n.compare(a, c, best) < 0) && !slices.Contains(n.IPs, c.IP) {
 			best = c
 		}
@@ -230,11 +233,11 @@ func (n *census) candidate(a *application) (best *client) {
 func (n *census) compare(app *application, a, b *client) int {
 	steady := func(c *client) bool { return c.Outages <= c.Exits && c.sample.holding(n.BaseMD5) > 0 }
 	// A deployment spares the processes that it has started, but a scale-down often ends the newest.
-	deploying := app.left > 0 && n.m.now-app.left < quietTime
+	deploying := app.left > 0 && n.moment.now-app.left < quietTime
 	stays := func(c *client) bool { return c.Exits > 0 || c.New == deploying }
 	rank := func(c *client) uint64 { return naming.Mix(naming.Hash(n.ID, c.IP)) }
 	return cmp.Or(
-		prefer(!a.flaky(n.m.now), !b.flaky(n.m.now)), prefer(steady(a), steady(b)), prefer(a.sample.checked(), b.sample.checked()),
+		prefer(!a.flaky(n.moment.now), !b.flaky(n.moment.now)), prefer(steady(a), steady(b)), prefer(a.sample.checked(), b.sample.checked()),
 		prefer(n.spares(app, a, false), n.spares(app, b, false)), prefer(stays(a), stays(b)),
 		cmp.Compare(a.Processes, b.Processes), cmp.Compare(rank(a), rank(b)))
 }
@@ -252,8 +255,8 @@ func prefer(a, b bool) int {
 
 // canaries returns the addresses of the canaries that match, except those that are excused.
 func (n *census) canaries(match func(*client) bool) (ips []string) {
-	for i := range n.e.Clients {
-		if c := &n.e.Clients[i]; c.Canary && !c.Excused && match(c) {
+	for i := range n.evidence.Clients {
+		if c := &n.evidence.Clients[i]; c.Canary && !c.Excused && match(c) {
 			ips = append(ips, c.IP)
 		}
 	}

@@ -60,14 +60,14 @@ func (n *census) tally(a *application) (t tally) {
 			}
 			if c.failures() > 0 {
 				t.ips, t.prompt = append(t.ips, c.IP), t.prompt || c.Prompt && !c.Flaky
-				t.ripe = t.ripe || n.m.now-c.FirstAt >= n.m.patience()/2
+				t.ripe = t.ripe || n.moment.now-c.FirstAt >= n.moment.patience()/2
 				if t.last == nil || c.FailedAt > t.last.FailedAt {
 					t.last = c
 				}
 			}
 		}
 	}
-	t.overdue = t.last != nil && n.m.now-t.last.FirstAt > quietTime
+	t.overdue = t.last != nil && n.moment.now-t.last.FirstAt > quietTime
 	return t
 }
 

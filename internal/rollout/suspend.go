@@ -2,11 +2,13 @@ package rollout
 
 import "slices"
 
-// A pause may last for hours, and a process that the change has crashed cannot start while it gets
-// that content. A rollback would blame every scale-down on the change, so only such canaries get the
-// old content back.
+// A change may crash its canaries, and such a process cannot start again while it gets the new content.
+// The rollout then pauses, and a pause may last for hours. Rolling back would end the outage, but a
+// canary that is gone may only have been scaled down, which is no reason to give up the change. So
+// the rollout suspends such canaries: it takes them off the list of its beta release, and they get
+// the old content. The methods of [census] in this file decide which canaries are suspended.
 
-// nobody is the list of a beta release without canaries, which must not be empty.
+// The list of a beta release must not be empty, so it has the address nobody if all canaries are suspended.
 const nobody = "0.0.0.0"
 
 // betaList returns the list that the beta release should have.
@@ -25,19 +27,20 @@ func listWithout(ips, suspended []string) []string {
 
 // suspendFailed takes the canaries that do not recover off the list of a paused rollout.
 func (n *census) suspendFailed() {
-	for i := range n.e.Clients {
-		c := &n.e.Clients[i]
-		quiet := n.m.now-c.FailedAt > quietTime
-		staysDown := c.broken() && quiet
-		loops := c.repeats() >= 2 && !quiet && n.m.now-c.FirstAt > quietTime && n.waitsForPerson()
-		if c.Canary && (staysDown || loops) {
+	for i := range n.evidence.Clients {
+		c := &n.evidence.Clients[i]
+		failedRecently := n.moment.now-c.FailedAt <= quietTime
+		failingForLong := n.moment.now-c.FirstAt > quietTime
+		staysDown := c.broken() && !failedRecently
+		crashLoops := c.repeats() >= 2 && failedRecently && failingForLong && n.waitsForPerson()
+		if c.Canary && (staysDown || crashLoops) {
 			n.Suspended = addNew(slices.Clip(n.Suspended), c.IP)
 		}
 	}
 }
 
 // broken reports whether a process is gone, fails its health URL, or does not serve after a restart.
-// One that only gets no traffic is not: an operator may have taken it offline.
+// An operator may take a process offline, so a process that only gets no traffic is not broken.
 func (c *client) broken() bool {
 	stuckStarting := c.Exits > 0 && c.down()
 	return c.Running < c.Processes || c.Sick || stuckStarting
@@ -59,17 +62,18 @@ func (n *census) reinstate() {
 	}
 }
 
-// controlsFailedWith reports whether all controls of an application have failed, and one at about the
-// time of a canary. An unrelated restart does not excuse the change.
+// controlsFailedWith reports whether all controls of an application have failed. An unrelated restart
+// does not excuse the change, so at least one control must have failed at about the canary's time.
 func (n *census) controlsFailedWith(a *application, canary *client) bool {
 	controls := n.tally(a).controls
 	return controls.failed == controls.size && slices.ContainsFunc(a.clients, func(c *client) bool {
-		return !c.Canary && c.failures() > 0 && (c.FailedAt-canary.FirstAt).Abs() <= n.m.patience()
+		return !c.Canary && c.failures() > 0 && (c.FailedAt-canary.FirstAt).Abs() <= n.moment.patience()
 	})
 }
 
-// comeback returns a reason for doubt if a suspended canary has recovered, or nil. A second try
-// would not tell a slow restart from content that only prevents a start: a running process survives both.
+// comeback returns a reason for doubt if a suspended canary has recovered, or nil. Either its restart
+// was slow, or the new content prevents a start. A running process survives the content in both
+// cases, so a second try would not tell them apart, and a person must decide.
 func (n *census) comeback() *Reason {
 	back := n.canaries(func(c *client) bool { return n.suspended(c) && !c.down() })
 	if len(back) == 0 {

@@ -86,7 +86,8 @@ func (d *decision) absorb() (n *census, changed, interrupted bool) {
 		e.QueryBad += m.elapsed
 	}
 	accepted := d.Accepted
-	if d.Accepted = ""; accepted == Doubt {
+	d.Accepted = ""
+	if accepted == Doubt {
 		e.forgive()
 		w.spent = 0
 	}
@@ -116,7 +117,7 @@ func (d *decision) act(n *census, interrupted bool) {
 	mayGrow := d.o.Cluster == nil && !d.o.Revoked && (!d.waitsForPerson() || d.Reason.Code == ManualStep)
 	evidence := n.judge(n.apps, (*tally).guilty)
 	doubt := cmp.Or(n.judge(n.apps, (*tally).alarming), n.comeback())
-	if verdictOf(d.o.Query) == bad && n.e.QueryBad >= n.m.tolerance {
+	if verdictOf(d.o.Query) == bad && n.evidence.QueryBad >= n.moment.tolerance {
 		evidence = cmp.Or(evidence, d.o.Query)
 	}
 	if evidence != nil {
@@ -128,7 +129,8 @@ func (d *decision) act(n *census, interrupted bool) {
 		d.w.baked, d.Progress.BakedMs = 0, 0
 		return
 	}
-	if evidence = n.judge(n.untested(), (*tally).guiltyAlone); evidence != nil && held == nil && d.o.Cluster == nil {
+	evidence = n.judge(n.untested(), (*tally).guiltyAlone)
+	if evidence != nil && held == nil && d.o.Cluster == nil {
 		d.withdraw(RolledBack, evidence)
 		return
 	}
@@ -149,7 +151,7 @@ func (d *decision) act(n *census, interrupted bool) {
 			"%s may no longer write the config: somebody who may must continue or abort the rollout", d.User))
 	case doubt != nil:
 		d.enter(Paused, inDoubt(doubt))
-	case d.w.unknown >= n.m.tolerance && (d.State == Running || d.Reason.Code != concern.Code):
+	case d.w.unknown >= n.moment.tolerance && (d.State == Running || d.Reason.Code != concern.Code):
 		d.enter(Paused, concern)
 	case d.State == Paused && concern == nil:
 		d.enter(Running, nil)
@@ -167,7 +169,7 @@ func (d *decision) act(n *census, interrupted bool) {
 func (d *decision) heldBack(n *census) *Reason {
 	missing := n.canaries((*client).missing)
 	switch {
-	case len(missing) > 0 && n.m.reconnecting:
+	case len(missing) > 0 && n.moment.reconnecting:
 		return because(Reconnecting, "a node has come or gone, and canaries may be reconnecting")
 	case len(missing) > 0:
 		few, text := firstFew(missing, 5)
@@ -217,19 +219,20 @@ func (d *decision) count(n *census, concern *Reason, interrupted bool) (passed b
 	steady, running := now == before, d.State == Running
 	w.concern = concern
 	if running {
-		w.spent += n.m.elapsed
+		w.spent += n.moment.elapsed
 	}
 	switch {
 	case interrupted:
 		w.baked, d.Progress.BakedMs = 0, 0
 	case steady && now == good && running:
-		w.baked += n.m.elapsed
+		w.baked += n.moment.elapsed
 	}
-	if w.unknown += n.m.elapsed; !steady || now != unknown {
+	w.unknown += n.moment.elapsed
+	if !steady || now != unknown {
 		w.unknown = 0
 	}
 	// The progress is stored, so it must not change too often.
-	if steady && n.m.elapsed >= minGap && d.now.Sub(w.saved) >= saveEvery {
+	if steady && n.moment.elapsed >= minGap && d.now.Sub(w.saved) >= saveEvery {
 		w.saved = d.now
 		d.Progress = Progress{
 			BakedMs: min(w.baked, bake).Milliseconds(), Concern: concern,
@@ -240,5 +243,5 @@ func (d *decision) count(n *census, concern *Reason, interrupted bool) (passed b
 	if n.growing() { // for a limited time, because short-lived processes never settle
 		bake += 2 * settleTime
 	}
-	return running && steady && now == good && !interrupted && w.baked >= bake && n.m.elapsed >= minGap
+	return running && steady && now == good && !interrupted && w.baked >= bake && n.moment.elapsed >= minGap
 }
