@@ -184,8 +184,7 @@ func (c *Config) SerfPort() int { return c.derived(serfOffset) }
 func PortOfSerfPort(port int) int { return port - serfOffset }
 
 // SerfPortReserved reports whether another listed node on this host needs this node's gossip port
-// for TCP, as one of the ports that Nacos has too. Among 1.x nodes none does for gRPC, and 0.3.0 could
-// start them two ports apart.
+// for TCP, as one of the ports that Nacos has too. A 1.x node has no gRPC port.
 func (c *Config) SerfPortReserved() bool {
 	offsets := []int{0, raftOffset}
 	if !strings.HasPrefix(c.AsVersion, "1.") {

@@ -131,8 +131,7 @@ func (r *reader) database(platform string) (d Database, warnings []string) {
 	d.IdleTime = read(r, keyDBPoolIdleTime, millis)
 	d.LifeTime = read(r, keyDBPoolLifeTime, millis)
 	d.InitSQL, d.Repair = r.string(keyDBPoolInit), r.bool(keyDBRepair)
-	compatible, err := boolean(r.p.Value(keyCompatibleMode))
-	d.PublicOnly = err == nil && !compatible // earlier releases start with any value
+	d.PublicOnly = !r.bool(keyCompatibleMode)
 	d.ConnectTimeout = cmp.Or(d.ConnectTimeout, read(r, keyDBPoolTimeout, millis))
 	slices.Sort(ignored)
 	if len(ignored) > 0 {

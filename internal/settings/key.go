@@ -15,9 +15,6 @@ type Key struct {
 	// field parses a value into the setting's field of [Config]; see [into]. It is nil for a setting
 	// whose meaning depends on others, which a rule in [Load] reads.
 	field func(text string) error
-	// lenient makes an invalid value a warning, and applies the default. It is for settings of Nacos
-	// that an earlier release ignored: a home that has started with them must go on starting.
-	lenient bool
 }
 
 // section is a table of docs/settings.md.

@@ -117,7 +117,7 @@ func clusterKeys(c *Config) []Key {
 		},
 		{
 			Name: "nacos.core.protocol.raft.data.election_timeout_ms", Default: "2500",
-			field: into(&c.ElectionTimeout, lifetime), lenient: true,
+			field: into(&c.ElectionTimeout, lifetime),
 			Description: "How long the raft leader may be silent before it is [replaced](cluster-reference.md#election-timeout), in ms. " +
 				"Less than 1000 counts as 1000.",
 		},
@@ -129,10 +129,7 @@ func clusterKeys(c *Config) []Key {
 	}
 }
 
-const (
-	keyAsVersion   = "nactor.as-version"
-	keyDoubleWrite = "nactor.double-write.delay"
-)
+const keyAsVersion = "nactor.as-version"
 
 func upgradeKeys(c *Config) []Key {
 	return []Key{
@@ -152,6 +149,5 @@ func upgradeKeys(c *Config) []Key {
 			field:       into(&c.UpgradeCheckInterval, millisAtLeast(100)),
 			Description: "Interval between checks of whether this node is ready to upgrade to 2.0, in ms; at least 100.",
 		},
-		{Name: keyDoubleWrite, Default: "1000", Description: "Has no effect: double write is never delayed."},
 	}
 }

@@ -132,7 +132,7 @@ func networkKeys(c *Config) []Key {
 		},
 		{
 			Name: "server.compression.enabled", Default: "false",
-			field: into(&c.HTTPCompression, boolean), lenient: true,
+			field: into(&c.HTTPCompression, boolean),
 			Description: "Compress [large instance lists](service-discovery.md#large-services) for HTTP clients that ask for gzip. " +
 				"The Java client 1.3.2 asks for it, but cannot read it.",
 		},

@@ -9,8 +9,7 @@ import (
 // maxLimit caps the limits in bytes. It stands in for Spring's -1, "unlimited".
 const maxLimit = 256 << 20
 
-// limits reads the limits on requests and connections. Nacos's settings only raise them: earlier
-// releases ignored those, so a lower value would reject clients that work today.
+// limits reads the limits on requests and connections. Nacos's settings only raise them.
 func (r *reader) limits(c *Config) {
 	c.HTTPMaxHeader = r.raisedDefault(keyMaxHeader, "server.max-http-request-header-size")
 	c.HTTPMaxBody = r.raisedDefault(keyMaxBody,

@@ -62,9 +62,6 @@ func load(o Options, why ignored) (*Config, error) {
 	c.AsVersion = r.version(o.AsVersion)
 	c.LimitConfigs = r.boolOr(keyLimits, c.Storage == Embedded)
 	r.limits(c)
-	if read(r, keyDoubleWrite, millis) != defaultOf(keyDoubleWrite, millis) {
-		c.warn("%s has no effect: the v1 and v2 data models are always consistent. You can remove it", keyDoubleWrite)
-	}
 	c.Logging = r.logLevels()
 	c.Webhooks, c.WebhookConsoleURL = r.webhooks(), r.webhookConsoleURL()
 	r.fields(c) // after the rules above, which replace whole structs

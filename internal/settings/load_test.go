@@ -257,7 +257,8 @@ func TestJavaNodeTokenSecret(t *testing.T) {
 	if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], "publicly known") {
 		t.Errorf("no warning about the default key: %q", c.Warnings)
 	}
-	if c, err = load("nacos.core.auth.default.token.secret.key=" + own); err != nil || c.Access.Secret == nil || c.Access.JavaSecret != nil {
+	c, err = load("nacos.core.auth.default.token.secret.key=" + own)
+	if err != nil || c.Access.Secret == nil || c.Access.JavaSecret != nil {
 		t.Errorf("one good key: %v", err)
 	}
 }
@@ -418,16 +419,6 @@ func TestLifetimeForever(t *testing.T) {
 		"nacos.naming.clean.expired-metadata.expired-time=9223372036854775807\nnacos.naming.clean.expired-metadata.interval=9223372036854\n")})
 	if sum := c.OverrideTTL + c.OverrideSweep; c.OverrideTTL < 50*365*24*time.Hour || sum < c.OverrideTTL {
 		t.Errorf("TTL %v, interval %v", c.OverrideTTL, c.OverrideSweep)
-	}
-}
-
-func TestFormerlyIgnoredSettingsOnlyWarn(t *testing.T) {
-	const election = "nacos.core.protocol.raft.data.election_timeout_ms"
-	for _, line := range []string{election + "=5000 # ms", election + "=${UNSET}", "server.compression.enabled=true # gzip"} {
-		c := mustLoad(t, Options{Home: homeWithProperties(t, line), Mode: "standalone"})
-		if len(c.Warnings) != 1 || c.ElectionTimeout.Milliseconds() != 2500 {
-			t.Errorf("%s: got the timeout %v and the warnings %q", line, c.ElectionTimeout, c.Warnings)
-		}
 	}
 }
 

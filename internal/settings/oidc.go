@@ -53,7 +53,7 @@ func (r *reader) oidc(report func(key, text string)) *oidc.Config {
 	}
 	r.string(oidcPrefix + oidcTimeout)
 	unknown := r.p.unread(oidcPrefix)
-	if r.p.renamed[keyOIDCIssuer] != "" { // otherwise 0.4.0 starts with them, and they get a warning
+	if r.p.renamed[keyOIDCIssuer] != "" { // otherwise the new names are unused, and only get a warning
 		unknown = append(unknown, r.p.unread(authPrefix33+"oidc.")...)
 	}
 	for _, name := range unknown {

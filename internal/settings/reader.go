@@ -21,10 +21,6 @@ func (r *reader) fields(c *Config) {
 		if k.field == nil {
 			continue
 		}
-		if k.lenient {
-			r.lenientField(k)
-			continue
-		}
 		text := r.string(k.Name)
 		if text == "" {
 			continue
@@ -32,17 +28,6 @@ func (r *reader) fields(c *Config) {
 		if err := k.field(text); err != nil {
 			r.problem(k.Name, err.Error())
 		}
-	}
-}
-
-func (r *reader) lenientField(k Key) {
-	text, err := r.p.value(k.Name)
-	if err == nil {
-		err = k.field(cmp.Or(text, k.Default))
-	}
-	if err != nil {
-		r.warn(k.Name, "is invalid, so the default applies: "+k.Default)
-		r.addError(k.field(k.Default))
 	}
 }
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Nacos 3.3 renamed the settings of storage and authentication. Unlike there, the old name wins, and
-// the new names never stop a server or move it away from its data: 0.4.0 ignores them, and must agree.
+// Nacos 3.3 renamed the settings of storage and authentication. A file may have both names. Unlike
+// in Nacos, the old name wins, and the new names never stop a server or move it away from its data.
 
 const (
 	keyPlatform33 = "nacos.plugin.datasource-dialect.type"
@@ -49,7 +49,8 @@ var newNames = func() map[string]string {
 
 // newSpelling returns the new name that differs from name only in case and punctuation, or "".
 func newSpelling(name string) string {
-	if name = normalizeKey(name); !strings.HasPrefix(name, "nacosplugin") {
+	name = normalizeKey(name)
+	if !strings.HasPrefix(name, "nacosplugin") {
 		return ""
 	}
 	for _, known := range newNames {
@@ -79,7 +80,8 @@ func (r *reader) applyNewNames(why ignored, storageFlag string) {
 		if strings.HasPrefix(name, authPrefix33) {
 			reason = why.auth
 		}
-		if key == keyTokenSecret && !r.p.AuthEnabled() { // nodes of 0.4.0 would reject the tokens
+		// Nodes reject each other's tokens unless their keys agree, so an upgrade must not change the key.
+		if key == keyTokenSecret && !r.p.AuthEnabled() {
 			reason = "the key is generated while " + keyAuth + " is false"
 		}
 		switch old, oldValue := probe.oldValue(key); {

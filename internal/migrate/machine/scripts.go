@@ -14,8 +14,7 @@ import (
 
 // Directories for the inactive server's scripts. The active server's are in bin, with the operator's files.
 const (
-	javaScripts = "bin-java"
-	// nactorScripts stays when it is empty. Without it, a return by 0.7.0 would move all of bin away.
+	javaScripts   = "bin-java"
 	nactorScripts = "bin-nactor"
 )
 
@@ -45,7 +44,7 @@ func checkSwappable(home string) error {
 
 // Activate is the other half of [Install]: it swaps the scripts. It is idempotent.
 func Activate(home string, scripts fs.FS) (summary string, err error) {
-	if !StartsNactor(home) { // 0.7.0 may have staged its own, or none
+	if !StartsNactor(home) { // another release may have staged its own
 		if err := stageScripts(home, scripts); err != nil {
 			return "", err
 		}

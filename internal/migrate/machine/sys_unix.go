@@ -13,7 +13,7 @@ const (
 	Continue = syscall.SIGCONT
 )
 
-// ProbeClients makes a Nactor server send a request to each gRPC client. Releases before 0.8.0 ignore it.
+// ProbeClients makes a Nactor server send a request to each gRPC client.
 const ProbeClients = syscall.SIGUSR1
 
 func ownerOf(info fs.FileInfo) (uid int) { return int(info.Sys().(*syscall.Stat_t).Uid) }
