@@ -2,11 +2,12 @@ package launcher
 
 import (
 	"cmp"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"nactor/internal/sys/shell"
 )
 
 // otherSupervisors are recognized only as the parent of a server, by the start of their name.
@@ -45,7 +46,7 @@ func (sys system) programsOf(daemon process, server *lineage, processes []proces
 	if config != standard {
 		control += "-c " + config + " "
 	}
-	if strings.Contains(sys.readProc(daemon.pid, "status"), rootUID) {
+	if sys.runsAsRoot(daemon.pid) {
 		control = sys.sudo + control
 	}
 	sections := readPrograms(config)
@@ -92,7 +93,7 @@ func (sys system) programsOf(daemon process, server *lineage, processes []proces
 }
 
 func (sys system) traceProgram(s section) Trace {
-	return sys.trace(shell{file: s[fileKey], dir: s["directory"]}, s["command"])
+	return sys.trace(shell.Shell{File: s[fileKey], Dir: s["directory"]}, 0, s["command"])
 }
 
 // programOf returns the program that has started a process, and how supervisorctl addresses it.
@@ -123,8 +124,7 @@ func (sys system) configOption(daemon process) string {
 	if m == nil {
 		return ""
 	}
-	dir, _ := os.Readlink(sys.procFile(daemon.pid, "cwd")) // only a relative path needs it
-	return inDir(dir, m[1])
+	return inDir(sys.workingDir(daemon.pid), m[1])
 }
 
 // section is one of an INI file, whose name it has under fileKey.
