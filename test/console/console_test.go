@@ -117,11 +117,18 @@ func TestAdministration(t *testing.T) {
 	p.fill("Username", "ann")
 	p.fill("Password", "battery staple")
 	p.choose("Namespace", "test")
-	p.choose("Services", "r")
 	p.checkFits("create-user")
 	p.click("Create")
 	p.waitForText("test:*:config/*")
-	p.waitForText("Services: discover")
+	p.click("Add permission")
+	p.fill("Role", p.eval("document.querySelector('table[aria-label=Permissions] td').innerText").(string))
+	p.fill("Group", "SHOP")
+	p.choose("Namespace", "test")
+	p.click("Save")
+	p.waitForText("test:SHOP:naming/*")
+	if text := p.eval("document.querySelector('table[aria-label=Permissions]').innerText").(string); strings.Contains(text, "delete") {
+		t.Errorf("the defaults grant write access:\n%s", text)
+	}
 	if strings.Contains(p.eval("document.documentElement.outerHTML").(string), "battery staple") {
 		t.Error("the page shows a password")
 	}

@@ -2,7 +2,7 @@
 import { html, PagedTable, Badge, Empty } from './ui.js'
 import { openDialog } from './form.js'
 import { t } from './i18n.js'
-import { get, send } from './api.js'
+import { get, send, UserError } from './api.js'
 import { covers } from './access.js'
 import { namespaceLabel, namespaceOptions, loadNamespaces } from './namespace.js'
 
@@ -51,16 +51,16 @@ export function view({ userList, bindings, grants }) {
 
 const namespaceOf = permission => permission.resource.split(':')[0]
 
-// What each action allows, by the kind of resource.
+// What each action allows, by the kind of resource. The first action is the default, so it must not write.
 const kinds = () => ({
-  naming: { label: t('Services'), actions: { rw: t('discover, register, change and delete'), r: t('discover'), w: t('register, change and delete') } },
+  naming: { label: t('Services'), actions: { r: t('discover'), rw: t('discover, register, change and delete'), w: t('register, change and delete') },
+    hint: t('An application that registers itself needs more than the default.') },
   config: { label: t('Configurations'), actions: { r: t('read'), rw: t('read, publish and delete'), w: t('publish and delete') } },
   ai: { label: t('MCP servers'), actions: { '': t('no access'), r: t('discover'), rw: t('discover, register, change and delete'), w: t('register, change and delete') } },
 })
 
-// actionFields has one field for each kind. The defaults are what an application needs. extra has
-// further options, by kind.
-const actionFields = (when, extra = {}) => Object.entries(kinds()).map(([name, { label, actions }]) => ({ name, label, when,
+// actionFields has one field for each kind. extra has further options, by kind.
+const actionFields = (when, extra = {}) => Object.entries(kinds()).map(([name, { label, hint, actions }]) => ({ name, label, hint, when,
   options: Object.entries({ ...actions, ...extra[name], '': t('no access') }).map(([value, label]) => ({ value, label })) }))
 
 // Dubbo publishes its interface mappings and its metadata as configs in these groups.
@@ -125,7 +125,9 @@ const addPermission = () => openDialog({
   fields: [{ name: 'role', label: t('Role') }, namespaceField(),
     { name: 'group', label: t('Group'), value: '*' }, { name: 'name', label: t('Service name or Data ID'), value: '*', hint: t('* is the only wildcard. Regular expressions do not work.') }, ...actionFields()],
   run: async ({ role, ...values }) => {
-    for (const p of permissionsOf(values)) await send('POST', permissions, { role, ...p })
+    const granted = permissionsOf(values)
+    if (!granted.length) throw new UserError(t('Choose at least one kind of access.'))
+    for (const p of granted) await send('POST', permissions, { role, ...p })
   },
 })
 

@@ -33,6 +33,8 @@ export default {
   'Abort the rollout of {what}?': '终止 {what} 的分批发布？',
   'Accept the loss': '接受损失',
   'Accept the loss…': '接受损失…',
+  'An application that registers itself needs more than the default.': '需要注册自身的应用，仅有默认权限是不够的。',
+  'Choose at least one kind of access.': '请至少选择一种权限。',
   'Hidden in cluster': '隐藏的集群',
   'If it has failed permanently, remove it from the cluster. Run this in the home directory of another node:': '如果它已永久故障，请将其从集群中移除。在另一个节点的主目录中运行：',
   'If the instances stop, keep them offline for': '实例停止后，保持下线的时长',
