@@ -2,11 +2,13 @@ package http
 
 import (
 	"context"
+	"net/netip"
 	"strconv"
 	"time"
 
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
+	"nactor/internal/sys/ipaddr"
 )
 
 func eventRows() []row {
@@ -42,6 +44,8 @@ func (r *request) listEvents() error {
 	if r.springBool("partial", false) {
 		q.Parts = events.Parts{Group: q.Group, Service: q.Service, DataID: q.DataID, User: q.User}
 		q.Resource, q.User = events.Resource{Namespace: q.Namespace}, ""
+		_, err := netip.ParseAddr(ipaddr.Canonical(q.IP))
+		q.PartOfIP = err != nil // 10.0.0.1 must not find 10.0.0.10
 	}
 	if r.err != nil {
 		return r.err

@@ -2,6 +2,7 @@ package events
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -17,6 +18,7 @@ type Filter struct {
 	Since, Until time.Time // inclusive, exclusive
 	Resource               // with both Service and DataID, either matches
 	IP           string    // of an instance, a caller, a node, or a client that a delivery or an overload names
+	PartOfIP     bool      // IP may be any part of such an address. A node of 0.8.0 ignores this, and finds nothing
 	User         string
 	Parts        Parts
 	Kinds        []Kind  // or families
@@ -87,7 +89,7 @@ func (m *matcher) matches(e *Event) bool {
 		return e.Resource == Resource{} || m.matchesResource(e.Resource)
 	}
 	byUser := (m.User == "" || e.User == m.User) && strings.Contains(e.User, m.Parts.User)
-	return m.matchesResource(e.Resource) && byUser && (m.IP == "" || e.mentions(m.IP))
+	return m.matchesResource(e.Resource) && byUser && (m.IP == "" || e.mentions(m.matchesIP))
 }
 
 func (m *matcher) matchesKind(k Kind) bool {
@@ -120,15 +122,19 @@ func (m *matcher) mayRead(k Kind, r Resource) bool {
 	return m.accounts.Allows(reader, auth.Read, r.Target())
 }
 
-// mentions reports whether the event names an IP address, which is in canonical form.
-func (e *Event) mentions(ip string) bool {
+func (m *matcher) matchesIP(ip string) bool {
+	return ip == m.IP || m.PartOfIP && strings.Contains(ip, m.IP)
+}
+
+// mentions reports whether the event names an IP address that matches.
+func (e *Event) mentions(matches func(ip string) bool) bool {
 	isAt := func(address string) bool {
 		host, _, _ := ipaddr.SplitHostPort(address)
-		return address == ip || host == ip
+		return matches(cmp.Or(host, address))
 	}
-	fromIP := e.Source.IsValid() && e.Source.String() == ip ||
-		slices.ContainsFunc(e.Heaviest, func(s Share) bool { return s.Addr.String() == ip })
-	return e.IP == ip || fromIP || isAt(e.Member) || isAt(e.Slowest) || slices.ContainsFunc(e.Undelivered, isAt)
+	fromIP := e.Source.IsValid() && matches(e.Source.String()) ||
+		slices.ContainsFunc(e.Heaviest, func(s Share) bool { return matches(s.Addr.String()) })
+	return matches(e.IP) || fromIP || isAt(e.Member) || isAt(e.Slowest) || slices.ContainsFunc(e.Undelivered, isAt)
 }
 
 // searches reports whether a class can have matches.

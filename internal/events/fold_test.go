@@ -73,4 +73,9 @@ func TestPartsOfNames(t *testing.T) {
 			t.Errorf("%+v matches %d events, want %d", parts, len(got), want)
 		}
 	}
+	for partOfIP, want := range map[bool]int{true: 4, false: 0} {
+		if got := find(t, tl, Query{Filter: Filter{IP: "10.0.", PartOfIP: partOfIP}, Limit: 1}); len(got) != want {
+			t.Errorf("with PartOfIP=%t, a prefix matches %d events, want %d", partOfIP, len(got), want)
+		}
+	}
 }
