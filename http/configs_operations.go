@@ -196,7 +196,8 @@ func (r *request) searchConfigs() error {
 		return r.err
 	}
 	size = min(size, maxPageSize)
-	found, err := r.matchingConfigs(r.stringOr("search", "blur") == "blur")
+	blur := r.stringOr("search", "blur") == "blur"
+	found, err := r.matchingConfigs(blur)
 	if err != nil {
 		return err
 	}
@@ -235,12 +236,35 @@ func (r *request) searchConfigs() error {
 		}
 		items = append(items, i)
 	}
+	var grayOnly []configName
+	if withStatus && r.stringOr("config_detail", "") == "" {
+		q := r.configSearch(blur)
+		for _, k := range r.grayOnlyConfigs(func(k configs.Key) bool { return q.Matches(k, &configs.Summary{}) }) {
+			grayOnly = append(grayOnly, configName{k.DataID, k.Group})
+		}
+	}
 	return r.marshal(struct {
-		Total int    `json:"totalCount"`
-		No    int    `json:"pageNumber"`
-		Pages int    `json:"pagesAvailable"`
-		Items []item `json:"pageItems"`
-	}{len(found), no, (len(found) + size - 1) / size, items})
+		Total    int          `json:"totalCount"`
+		No       int          `json:"pageNumber"`
+		Pages    int          `json:"pagesAvailable"`
+		Items    []item       `json:"pageItems"`
+		GrayOnly []configName `json:"grayOnly,omitempty"`
+	}{len(found), no, (len(found) + size - 1) / size, items, grayOnly})
+}
+
+// grayOnlyConfigs returns the matching configs that the caller may read, and that have gray releases
+// but no regular content. Nacos's searches omit them.
+func (r *request) grayOnlyConfigs(match func(configs.Key) bool) (keys []configs.Key) {
+	for _, n := range r.s.cfg.Configs.Names() {
+		if n.Variant == configs.Main || !match(n.Key) || !r.allowsConfig(auth.Read, n.Key) {
+			continue
+		}
+		if e := r.s.cfg.Configs.Entry(n.Key); e != nil && e.Main == nil {
+			keys = append(keys, n.Key)
+		}
+	}
+	slices.SortFunc(keys, configs.Key.Compare)
+	return slices.Compact(keys)
 }
 
 // findReadable returns the configs that match q and that the caller may read.
@@ -248,14 +272,18 @@ func (r *request) findReadable(q configs.Search) []center.SearchResult {
 	return slices.DeleteFunc(r.s.cfg.Configs.Search(q), func(f center.SearchResult) bool { return !r.allowsConfig(auth.Read, f.Key) })
 }
 
-// matchingConfigs runs the search that the request describes. With blur, * in a name is a wildcard.
-func (r *request) matchingConfigs(blur bool) ([]center.SearchResult, error) {
-	q := configs.Search{
+// configSearch reads the search that the request describes. With blur, * in a name is a wildcard.
+func (r *request) configSearch(blur bool) configs.Search {
+	return configs.Search{
 		Namespace: configs.Namespace(r.stringOr("tenant", "")),
 		Group:     r.stringOr("group", ""), DataID: r.stringOr("dataId", ""),
 		AppName: r.stringOr("appName", ""), Tags: configs.SplitList(r.stringOr("config_tags", "")), Blur: blur,
 	}
-	text := r.stringOr("config_detail", "")
+}
+
+// matchingConfigs runs the request's search, including its filters on type and content.
+func (r *request) matchingConfigs(blur bool) ([]center.SearchResult, error) {
+	q, text := r.configSearch(blur), r.stringOr("config_detail", "")
 	if r.err != nil {
 		return nil, r.err
 	}

@@ -65,7 +65,8 @@ func (r *request) search() error {
 		r.searchRegistry(text, &services, &instances)
 	}
 	if r.s.cfg.Functions != "naming" {
-		for _, k := range r.s.cfg.Configs.Keys(func(k configs.Key) bool { return containsLower(k.DataID, text) }) {
+		matches := func(k configs.Key) bool { return containsLower(k.DataID, text) }
+		for _, k := range append(r.s.cfg.Configs.Keys(matches), r.grayOnlyConfigs(matches)...) {
 			if r.allowsConfig(auth.Read, k) {
 				dataIDs.add(adminapi.SearchResult{Kind: "config", Namespace: cmp.Or(k.Namespace, naming.DefaultNamespace), Group: k.Group, Name: k.DataID})
 			}
