@@ -1,10 +1,16 @@
 // What the user may do, so that pages offer nothing else. The server still checks every request.
-import { get, nullIfUnavailable } from './api.js'
+import { get, nullIfUnavailable, session, endSession } from './api.js'
 
-let access = { admin: true, permissions: [{ resource: '*:*:*', action: 'rw' }] } // until the server says otherwise
+let access = { admin: session()?.admin ?? true, permissions: [{ resource: '*:*:*', action: 'rw' }] } // until the server says otherwise
 
 export async function loadAccess(signal) {
-  access = (await nullIfUnavailable(get('v1/console/access', {}, signal)))?.data ?? access
+  const token = session()?.token
+  try {
+    access = (await nullIfUnavailable(get('v1/console/access', {}, signal)))?.data ?? access
+  } catch (error) {
+    if (error.status === 403) endSession(token) // every user may read this, so the user has been deleted
+    throw error
+  }
 }
 
 export const isAdmin = () => access.admin

@@ -111,6 +111,10 @@ const Client = a => html`
   <${Rows} label=${t('Subscriptions')} rows=${a.subscriptions} name=${s => s.service} columns=${[service]} />
 `
 
+// hasVoted reports whether a node's last vote still counts.
+const hasVoted = (v, waitsFor) =>
+  v.ready !== null && v.status === 'alive' && !waitsFor.some(text => text.startsWith(`${v.node} has not reported`))
+
 const Coordinator = ({ phase, lastDecision: last, votes, waitsFor }) => html`
   <p>${t('Upgrade phase: {phase}', { phase: phases()[phase] ?? phase })}</p>
   <h2>${t('Last decision')}</h2>
@@ -143,7 +147,7 @@ const Coordinator = ({ phase, lastDecision: last, votes, waitsFor }) => html`
       {
         head: t('Vote'),
         cell: v =>
-          v.ready === null ? html`
+          !hasVoted(v, waitsFor) ? html`
             <${Badge}>${t('no vote')}<//>
           ` : html`
             <${Badge} kind=${v.ready ? 'ok' : 'warn'}>${v.ready ? t('ready') : t('not ready')}<//>

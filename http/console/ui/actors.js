@@ -1,5 +1,6 @@
 // The actors of the cluster: service grains, 2.x clients and the upgrade coordinator.
-import { html, Table, Pagination, Filter, SelectFilter, Badge, pageSize } from './ui.js'
+import { html, Table, Filter, SelectFilter, Badge, trimmed } from './ui.js'
+import { Pagination, loadPage } from './paging.js'
 import { link } from './router.js'
 import { t, number } from './i18n.js'
 import { get } from './api.js'
@@ -13,14 +14,11 @@ export const title = () => t('Actors')
 export const adminOnly = true
 export const pollInterval = 2000 // a sorted list takes another second
 
-export const load = async ({ q, kind, state, sort = 'rate', page = 1 }, signal) =>
-  (
-    await get(
-      'v1/core/ops/actors',
-      { name: q, kind, state, sort: sort === 'name' ? null : sort, summary: true, pageNo: page, pageSize: pageSize(size) },
-      signal,
-    )
-  ).data
+export function load(query, signal) {
+  const { q, kind, state, sort = 'rate' } = trimmed(query)
+  const filter = { name: q, kind, state, sort: sort === 'name' ? null : sort, summary: true }
+  return loadPage(size, async page => (await get('v1/core/ops/actors', { ...filter, ...page }, signal)).data)
+}
 
 const kinds = () => ({ service: t('Service'), client: t('Client'), upgrade: t('Upgrade coordinator') })
 const states = () => ({ active: t('active'), passivated: t('passivated') })

@@ -7,16 +7,18 @@ import { getAsAdmin } from './access.js'
 import { namespaceId, namespaceLabel } from './namespace.js'
 import { translateMessage } from './server-texts.js'
 import { Outage } from './outage.js'
+import { getStatusOverride, overrideWarning } from './switches.js'
 import { upgradeAlerts } from './upgrade.js'
 
 // loadAlerts fetches the data for Alerts.
 export async function loadAlerts(signal) {
-  const [summary, { data: nodes }, rejections] = await Promise.all([
+  const [summary, { data: nodes }, rejections, statusOverride] = await Promise.all([
     get('v1/console/troubles', {}, signal),
     get('v1/core/cluster/nodes', {}, signal),
     getAsAdmin('v1/auth/refusals', signal, { data: [] }),
+    getStatusOverride(signal),
   ])
-  return { ...summary.data, nodes, rejections: rejections.data }
+  return { ...summary.data, nodes, rejections: rejections.data, statusOverride }
 }
 
 const maxNamed = 5 // items named per kind of alert
@@ -86,6 +88,9 @@ const waiting = ({ count, configs }, text) =>
       ]
     : []
 
+const statusAlerts = status =>
+  status ? [{ kind: status === 'UP' ? 'warn' : 'bad', text: overrideWarning(status), to: link('switches') }] : []
+
 function offlineAlerts(hosts) {
   if (!hosts?.count) return []
   const text = t('Hosts with offline instances ({n}):', { n: number(hosts.count) })
@@ -107,6 +112,7 @@ export function alertsOf({
   pausedRollouts,
   proposals,
   offlineHosts,
+  statusOverride,
   upgrade,
 }) {
   const down = services.filter(s => !s.availableInstanceCount && !s.outage),
@@ -117,6 +123,7 @@ export function alertsOf({
   const withProblem = nodes.filter(n => ['UP', 'STARTING'].includes(n.state) && n.extendInfo.problem),
     unavailable = nodes.filter(n => n.state !== 'UP' && !withProblem.includes(n))
   return [
+    ...statusAlerts(statusOverride),
     ...(savesChanges
       ? []
       : [

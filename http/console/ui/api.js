@@ -1,5 +1,6 @@
 // The HTTP API client and the login session.
 import { t } from './i18n.js'
+import { refresh } from './router.js'
 import { translateMessage } from './server-texts.js'
 
 // UserError is a failed request or invalid input. Its message is shown to the user.
@@ -12,8 +13,14 @@ export class UserError extends Error {
 
 export const staleError = () => Object.assign(new UserError(t('Someone else changed this configuration in the meantime. Cancel, review it and try again.')), { stale: true })
 
-export const notResponding = () =>
-  new UserError(t('This node is not responding. Check that it is running and reachable. The page retries automatically.'))
+// notResponding returns the error for a request without a response. A write may have arrived all the same.
+export function notResponding(method = 'GET') {
+  const advice = t('This node is not responding. Check that it is running and reachable.')
+  const doubt = t('The request may or may not have been executed. Check the result before you try again.')
+  return Object.assign(new UserError(method === 'GET' ? advice : `${advice} ${doubt}`), { noResponse: true })
+}
+
+export const sessionEndedError = () => new UserError(t('Your session has expired. Log in again.'))
 
 // reported returns an error that is to be shown. If it is a bug, it also goes to the browser's console.
 export function reported(error) {
@@ -24,6 +31,10 @@ export function reported(error) {
 // The token is kept in localStorage, where only scripts from this origin can read it. Unlike a cookie,
 // it is never attached to cross-site requests.
 const sessionKey = 'nactor-session'
+const loginPath = 'v1/auth/users/login'
+
+let ended = false // by the server, and not by the user
+export const sessionWasEnded = () => ended
 
 export function session() {
   const s = JSON.parse(localStorage.getItem(sessionKey) ?? 'null')
@@ -32,13 +43,22 @@ export function session() {
 
 // startSession keeps the response to a login. sso marks one at an OpenID Connect provider.
 export function startSession(s, sso) {
+  ended = false
   const until = Date.now() + s.tokenTtl * 1000
   localStorage.setItem(sessionKey, JSON.stringify({ token: s.accessToken, user: s.username, admin: s.globalAdmin, until, sso, idTokenHint: s.idTokenHint }))
 }
 
-export const logIn = async (username, password) => startSession(await send('POST', 'v1/auth/users/login', { username, password }))
+export const logIn = async (username, password) => startSession(await send('POST', loginPath, { username, password }))
 
 export const logOut = () => localStorage.removeItem(sessionKey)
+
+// endSession leaves the page after the server has rejected a token, unless the user has a new token by now.
+export function endSession(token) {
+  if (!token || token !== session()?.token) return
+  logOut()
+  ended = true
+  refresh()
+}
 
 export const get = (path, params, signal) => send('GET', path, params, signal)
 
@@ -92,19 +112,23 @@ export async function send(method, path, params = {}, signal, headers = {}) {
     text = await response.text()
   } catch (error) {
     if (error.name === 'AbortError') throw error
-    throw notResponding()
+    throw notResponding(method)
   }
   const json = response.headers.get('Content-Type')?.startsWith('application/json') && text ? JSON.parse(text) : null
+  // Nacos's API reports many failures with status 200: as false, as "Fail", or with a code in the body.
+  if (response.ok && (['false', 'Fail'].includes(text) || json?.data === false)) {
+    throw Object.assign(new UserError(t('The server could not do this. Its log may have the reason.')), { unexplained: true })
+  }
   if (response.ok && [0, 200].includes(json?.code ?? 200)) return json ?? text
   const isHTML = response.headers.get('Content-Type')?.startsWith('text/html') // a proxy's error page
   const message = path.startsWith('v3/') && json?.data || (json?.message ?? (isHTML ? '' : text).replace(/^caused: (.*);$/s, '$1'))
   if (response.status === 403 && /^(token (expired|invalid)|unknown user)!/.test(message)) {
-    if (!token) throw new UserError(t('Invalid username or password.'))
-    logOut()
-    throw new UserError(t('Your session has expired. Log in again.'))
+    if (path === loginPath) throw new UserError(t('Invalid username or password.'))
+    endSession(token)
+    throw sessionEndedError()
   }
   if (message.includes('server md5 may have changed')) throw staleError()
-  const error = new UserError(translateMessage(message) || t('The server returned status {status}.', { status: response.status }), response.status)
+  const error = new UserError(translateMessage(message) || t('The server returned status {status}.', { status: json?.code ?? response.status }), response.status)
   error.needs = new URLSearchParams(response.headers.get('Nactor-Denial') ?? '').get('needs')
   error.tooMuch = / at once\b/.test(message) // for one request, which has changed nothing
   throw Object.assign(error, { notFound: /\bservice (.+ is )?not found/.test(message) }) // its status varies, as in Nacos

@@ -36,7 +36,7 @@ export const Section = ({ head, rows, none, name, columns }) =>
       : html`<p class="muted">${none}</p>`
   }`
 
-const isOffline = i => i.enabled === false // a node of 0.5.0 does not say
+const isOffline = i => !i.enabled
 
 const status = i => html`<span>
   ${isOffline(i) && html`<${Badge} kind="warn">${t('offline')}<//>`}

@@ -1,16 +1,20 @@
 // The naming clients of all nodes, listed by IP address.
-import { html, Table, Pagination, Filter, CheckboxFilter, Badge, pageSize } from './ui.js'
+import { html, Table, Filter, CheckboxFilter, Badge, trimmed } from './ui.js'
+import { Pagination, loadPage } from './paging.js'
 import { link } from './router.js'
 import { t, number } from './i18n.js'
 import { get } from './api.js'
+import { hostOf, isIP } from './addresses.js'
 
 const size = 50
 
 export const title = () => t('Clients')
 export const pollInterval = 10_000
 
-export const load = async ({ q, offline, page = 1 }, signal) =>
-  (await get('v1/console/clients', { ip: q, offline, pageNo: page, pageSize: pageSize(size) }, signal)).data
+const searchedHost = query => hostOf(trimmed(query).q ?? '')
+
+export const load = (query, signal) =>
+  loadPage(size, async page => (await get('v1/console/clients', { ip: searchedHost(query), offline: query.offline, ...page }, signal)).data)
 
 // Client links to the details of the client at an IP address.
 export const Client = ({ ip, children }) =>
@@ -19,7 +23,9 @@ export const Client = ({ ip, children }) =>
 const address = ({ ip, offline }) => html`<span><${Client} ip=${ip} />${' '}
   ${offline > 0 && html`<${Badge} kind="warn">${t('{n} offline', { n: number(offline) })}<//>`}</span>`
 
-export const view = ({ count, clients }, { q = '' }) => html`
+const watchLink = ip => isIP(ip) && html`<a href=${link('client', { name: ip })}>${t('View configurations watched by {ip}', { ip })}</a>`
+
+export const view = ({ count, clients }, query) => html`
   <p>${t('Clients that register instances or subscribe to services. To find a client that only reads configurations, enter its full IP address.')}</p>
   <div class="filters"><${Filter} name="q" label=${t('Address')} />
     <${CheckboxFilter} name="offline" label=${t('Offline only')} /></div>
@@ -33,8 +39,5 @@ export const view = ({ count, clients }, { q = '' }) => html`
           { head: t('Subscriptions'), number: true, cell: c => number(c.subscribed) },
         ]} /><p class="muted">${t('Total: {count}', { count: number(count) })}</p>
           <${Pagination} count=${count} size=${size} />`
-      : html`<p>${t('No matching client has registered an instance or subscribed to a service.')} ${
-          /^[\d.]{7,}$|:/.test(q) &&
-          html`<a href=${link('client', { name: q })}>${t('View configurations watched by {ip}', { ip: q })}</a>`
-        }</p>`
+      : html`<p>${t('No matching client has registered an instance or subscribed to a service.')} ${watchLink(searchedHost(query))}</p>`
   }`

@@ -53,10 +53,10 @@ const common = label => [
 
 // createEditor returns an editor. Its update method takes the props of Editor.
 export function createEditor(root, { label }) {
-  const mode = new cm.Compartment()
+  const mode = new cm.Compartment(), undo = new cm.Compartment()
   let props = {}, text = '', lineEnding = '\n', updating = false
   const view = new EditorView({ root, parent: root, extensions: [
-    common(label), mode.of([]), cm.history(), cm.foldGutter(), cm.lintGutter(), cm.highlightActiveLineGutter(), cm.indentOnInput(), cm.bracketMatching(), cm.search({ top: true }),
+    common(label), mode.of([]), undo.of(cm.history()), cm.foldGutter(), cm.lintGutter(), cm.highlightActiveLineGutter(), cm.indentOnInput(), cm.bracketMatching(), cm.search({ top: true }),
     cm.keymap.of([...cm.defaultKeymap, ...cm.searchKeymap, ...cm.historyKeymap, ...cm.foldKeymap, cm.indentWithTab]),
     EditorView.updateListener.of(({ docChanged, state }) => docChanged && !updating && props.change(text = state.doc.sliceString(0, undefined, lineEnding))),
   ] })
@@ -69,7 +69,9 @@ export function createEditor(root, { label }) {
         text = next.value
         lineEnding = text.includes('\r\n') && !/(^|[^\r])\n/.test(text) ? '\r\n' : '\n'
         updating = true
-        view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text }, annotations: cm.Transaction.addToHistory.of(false) }) // undo must not revert someone else's version
+        // The edits of the previous text do not apply to this one, so the undo history starts anew.
+        view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text }, effects: undo.reconfigure([]) })
+        view.dispatch({ effects: undo.reconfigure(cm.history()) })
         updating = false
       }
       if (next.format !== before.format || next.readOnly !== before.readOnly) {

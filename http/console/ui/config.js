@@ -36,7 +36,7 @@ export async function load(query, signal) {
     releases,
     listeners,
     rollouts,
-    history: await loadHistory(key, config, releases, rollouts, Number(query.page) || 1, signal),
+    history: await loadHistory(key, config, releases, rollouts, signal),
   }
 }
 
@@ -65,11 +65,11 @@ export function view({ config, releases, listeners, rollouts, history }, query) 
       ${property(t('Tags'), config?.configTags?.split(',').join(', '))}
       ${property(t('Description'), config?.desc)}
       ${property(t('Encryption'), config?.decrypted && 'AES')}
-      ${!config && property(t('Status'), history.count ? t('deleted') : t('not published yet'))}
+      ${!config && property(t('Status'), releases.length ? t('only published as a gray release') : history.count ? t('deleted') : t('not published yet'))}
     </dl>
     ${config && mayWriteConfig(key) && html`
       <p class="actions">
-        <button onClick=${() => editDetails(key, config)}>${t('Edit details')}</button>
+        <button onClick=${() => editDetails(key, config, releases)}>${t('Edit details')}</button>
         <${ActionButton}
           run=${() =>
             reviewDelete(
@@ -111,15 +111,19 @@ export function view({ config, releases, listeners, rollouts, history }, query) 
   `
 }
 
-const details = config =>
-  config && { type: config.type, appName: config.appName, tags: config.configTags, description: config.desc }
+// details includes the rollout under way, because saving stops it.
+const details = (config, releases) =>
+  config && { type: config.type, appName: config.appName, tags: config.configTags, description: config.desc, rollout: rolloutOf(releases) }
+
+const rolloutOf = releases => releases.find(r => r.rollout)?.rollout
 
 // editDetails edits a config's metadata. It resends the current content, because the API updates both
 // in one request.
-function editDetails(key, current) {
+function editDetails(key, current, releases) {
   openDialog({
     title: key.dataId,
     ns: key.tenant,
+    body: rolloutOf(releases) && html`<p class="note" role="alert">${t('Saving stops the rollout that is under way. Its canaries get their previous content back.')}</p>`,
     action: t('Save'),
     fields: [
       {
@@ -139,11 +143,11 @@ function editDetails(key, current) {
       { name: 'desc', label: t('Description'), value: current.desc, optional: true, maxlength: 128 },
     ],
     run: unlessChanged(
-      details(current),
+      details(current, releases),
       async () => {
         const latest = await getConfig(key)
         current = latest ?? current
-        return details(latest)
+        return details(latest, await getReleases(key))
       },
       values =>
         send(

@@ -1,5 +1,6 @@
 // Deleted configs that still have a history.
-import { html, Table, Pagination, Filter, pageSize } from './ui.js'
+import { html, Table, Filter, trimmed } from './ui.js'
+import { Pagination, loadPage } from './paging.js'
 import { link } from './router.js'
 import { t, time } from './i18n.js'
 import { get } from './api.js'
@@ -12,7 +13,10 @@ export const parentPage = 'configs'
 export const namespaced = 'config'
 export const pollInterval = 30_000 // the server scans the whole history
 
-export const load = ({ ns, q = '', group, page }, signal) => get('v1/cs/history/deleted', { tenant: ns, group, dataId: q && `*${q}*`, pageNo: page, pageSize: pageSize(size) }, signal)
+export function load(query, signal) {
+  const { ns, q = '', group } = trimmed(query)
+  return loadPage(size, page => get('v1/cs/history/deleted', { tenant: ns, group, dataId: q && `*${q}*`, ...page }, signal))
+}
 
 export const view = ({ totalCount, pageItems }) => html`
   <p>${t('Open a configuration to restore it from its history.')}</p>

@@ -12,7 +12,7 @@ const path = 'v1/console/events', pollInterval = 3000, typingDelay = 300
 
 function paramsOf({ filter: { namespace, config, ...filter }, limit }) {
   const params = Object.entries({ ...filter, namespaceId: namespace, dataId: config })
-  return { ...Object.fromEntries(params.map(([name, value]) => [name, value?.trim() || null])), limit }
+  return { ...Object.fromEntries(params.map(([name, value]) => [name, value || null])), limit }
 }
 
 const identity = props => JSON.stringify([paramsOf(props), props.cursor, props.paused])
@@ -55,7 +55,7 @@ export class Events extends Component {
     }
   }
   render({ none, footer }, { page, shown, error }) {
-    const outdated = shown !== identity(this.props), failure = error && html`<${ErrorMessage} error=${error} />`
+    const outdated = shown !== identity(this.props), failure = error && html`<${ErrorMessage} error=${error} retried />`
     if (!page || error && outdated) return failure || html`<p class="muted">${t('Loading…')}</p>`
     const { events, missingNodes, next } = page
     return html`${failure}

@@ -7,13 +7,21 @@ import { reported } from './api.js'
 import { NamespaceLine } from './namespace.js'
 
 // Form renders fields and calls run with their values on submit. A field is {name, label, value, type,
-// hint, options, optional, when}; when(values) decides whether the field is visible. summary(values)
-// follows the fields, and action can be a function of the values too.
+// hint, options, optional, verbatim, when}; when(values) decides whether the field is visible. A line of
+// text is trimmed unless it is verbatim. summary(values) follows the fields, and action can be a function
+// of the values too.
 export class Form extends Component {
   state = {}
+  valuesOf(form) {
+    const values = Object.fromEntries(new FormData(form))
+    for (const { name, type = 'text', options, verbatim } of this.props.fields ?? []) {
+      if (type === 'text' && !options && !verbatim && name in values) values[name] = values[name].trim()
+    }
+    return values
+  }
   submit = async event => {
     event.preventDefault()
-    const values = Object.fromEntries(new FormData(event.target))
+    const values = this.valuesOf(event.target)
     this.setState({ busy: true, error: null })
     try {
       await this.props.run(values)
@@ -21,11 +29,11 @@ export class Form extends Component {
       this.setState({ busy: false, error: reported(error) })
     }
   }
-  trackValues = event => this.setState({ values: Object.fromEntries(new FormData(event.currentTarget)) })
+  trackValues = event => this.setState({ values: this.valuesOf(event.currentTarget) })
   render({ fields = [], summary, action, danger, cancel }, { busy, error, values }) {
     values ??= Object.fromEntries(fields.map(f => [f.name, f.value]))
     if (typeof action === 'function') action = action(values)
-    return html`<form onSubmit=${this.submit} onChange=${this.trackValues}>
+    return html`<form onSubmit=${this.submit} onInput=${this.trackValues} onChange=${this.trackValues}>
       ${fields.filter(f => !f.when || f.when(values)).map(f => html`<label key=${f.name}>${f.label}${field(f)}${f.hint && html`<small>${f.hint}</small>`}</label>`)}
       ${summary?.(values)}${error && html`<${ErrorMessage} error=${error} />`}
       <div class="actions">${action && html`<button class=${danger ? 'danger' : 'primary'} disabled=${busy}>${action}</button>`}
@@ -37,6 +45,7 @@ export class Form extends Component {
 function field({ name, value, type = 'text', options, optional, ...more }) {
   delete more.label
   delete more.hint
+  delete more.verbatim
   delete more.when
   if (options) return html`<select name=${name}>${options.map(o => html`<option value=${o.value} selected=${o.value === value}>${o.label}</option>`)}</select>`
   if (type === 'long') return html`<textarea name=${name} rows="8" spellcheck="false" required=${!optional}>${value}</textarea>`
@@ -68,6 +77,10 @@ class Dialog extends Component {
 export function openDialog(spec) {
   const container = document.body.appendChild(document.createElement('div'))
   render(html`<${Dialog} ...${spec} closed=${() => { render(null, container); container.remove() }} />`, container)
+}
+
+export function closeDialogs() {
+  for (const dialog of document.querySelectorAll('dialog')) dialog.close()
 }
 
 // ActionButton runs an action on click, without a form, and shows the error if it fails.

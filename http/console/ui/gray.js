@@ -5,7 +5,7 @@ import { t, time } from './i18n.js'
 import { send, UserError } from './api.js'
 import { mayWriteConfig } from './access.js'
 import { Diff, Editor, formatOf } from './editor.js'
-import { path, getConfig, getReleases, ifUnchanged, targetOf, Audience } from './publish.js'
+import { path, getConfig, getReleases, ifUnchanged, targetOf, publicationOf, Audience } from './publish.js'
 import { syntaxErrorOf, SyntaxNote } from './syntax.js'
 import { confirmPublished } from './published.js'
 
@@ -34,7 +34,8 @@ const diff = (key, config, release) => html`<${Diff} before=${config?.content} a
 const show = (key, config, release) => openDialog({ title: key.dataId, ns: key.tenant, text: targetOf(release), body: diff(key, config, release), wide: true })
 
 const stop = (key, release) => openDialog({
-  title: t('Stop this gray release?'), ns: key.tenant, action: t('Stop'), danger: true, text: t('Its clients revert to the regular published content.'),
+  title: t('Stop this gray release?'), ns: key.tenant, action: t('Stop'), danger: true,
+  text: t('Its clients revert to the regular published content.'), body: html`<p>${t('Gray release target')}: ${targetOf(release)}</p>`,
   run: () => send('DELETE', path, { ...key, ...release.tag ? { tag: release.tag } : { beta: true } }, undefined, ifUnchanged(release)),
 })
 
@@ -43,15 +44,14 @@ async function promote(key, tag) {
   const [config, releases] = await Promise.all([getConfig(key), getReleases(key)]), release = releases.find(r => r.tag === tag)
   if (!release) throw new UserError(t('This has just ended.'))
   const syntaxError = release.encryptedDataKey && !config?.decrypted ? null : await syntaxErrorOf(key.dataId, formatOf(config, key.dataId), release.content)
-  const newer = () => t('{who} published another version at {time}, after this gray release began. Promoting it undoes that publication.', {
-    who: config.createUser || config.createIp || t('Someone else'), time: time(config.modifyTime) })
+  const newer = () => t('{who} published another version at {time}, after this gray release began. Promoting it undoes that publication.', publicationOf(config))
   openDialog({
     title: t('Make this gray release the regular content?'), ns: key.tenant, wide: true, danger: release.outdated,
     action: release.outdated ? t('Overwrite') : syntaxError ? t('Publish anyway') : t('Publish'),
     body: html`<${SyntaxNote} of=${syntaxError} />${release.outdated && html`<p class="note" role="alert">${newer()}</p>`}${diff(key, config, release)}<${Audience} releases=${releases.filter(r => r !== release)} />`,
     run: async () => {
       await send('POST', `${path}/releases/promote`, { ...key, tag: tag || null, md5: release.md5, baseMd5: config?.md5 })
-      confirmPublished({ content: release.content })
+      await confirmPublished({ content: release.content })
     },
   })
 }

@@ -1,5 +1,6 @@
 // A config's history. An entry has the content before an update or a deletion, and that after a creation.
-import { html, Table, Pagination, Badge, pageSize as chosenSize } from './ui.js'
+import { html, Table, Badge } from './ui.js'
+import { Pagination, pageSize as chosenSize, loadPage } from './paging.js'
 import { link } from './router.js'
 import { openDialog, ActionButton } from './form.js'
 import { t, time, number } from './i18n.js'
@@ -118,8 +119,10 @@ async function loadRows(key, config, rollouts, n, signal) {
 }
 
 // loadHistory returns a page of changes, each with its count of changed lines.
-export async function loadHistory(key, config, releases, rollouts, page, signal) {
-  const perPage = chosenSize(size)
+export const loadHistory = (key, config, releases, rollouts, signal) =>
+  loadPage(size, page => loadChanges(key, config, releases, rollouts, page, signal))
+
+async function loadChanges(key, config, releases, rollouts, { pageNo: page, pageSize: perPage }, signal) {
   const [{ items, rows, count }, { countLines }] = await Promise.all([
     loadRows(key, config, rollouts, page * perPage, signal),
     loadCodeMirror(),

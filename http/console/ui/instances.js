@@ -1,5 +1,6 @@
 // A service's instance list, with single and bulk actions.
-import { html, Badge, Filter, CheckboxFilter, Pagination, Table } from './ui.js'
+import { html, Badge, Filter, CheckboxFilter, Table } from './ui.js'
+import { Pagination } from './paging.js'
 import { openDialog, ActionButton } from './form.js'
 import { Selection } from './selection.js'
 import { Client } from './clients.js'
@@ -44,7 +45,7 @@ export function Instances({ of: key, list, count, health, clusters, in1xMode }) 
     },
     writable && {
       head: t('Actions'),
-      cell: i => html`<div class="actions"><button onClick=${() => edit(key, i, in1xMode)}>${t('Edit')}</button>
+      cell: i => html`<div class="actions wrap"><button onClick=${() => edit(key, i, in1xMode)}>${t('Edit')}</button>
       <${ActionButton} run=${() => setEnabled(key, [i], !i.enabled)}>
         ${i.enabled ? t('Take offline') : t('Bring online')}<//>
       ${!i.ephemeral && html`<${ActionButton} run=${() => remove(key, i)}>${t('Remove')}<//>`}</div>`,
@@ -69,7 +70,7 @@ export function Instances({ of: key, list, count, health, clusters, in1xMode }) 
 }
 
 // KeptDrains lists the instances that have gone, and would return offline.
-export const KeptDrains = ({ list }) => html`<div class="note"><p>${t('These drained instances are not running. They stay offline when they return.')}</p>
+export const KeptDrains = ({ list, text }) => html`<div class="note"><p>${text}</p>
   <ul class="names" tabindex="0" aria-label=${t('Instances')}>
     ${list.map(i => html`<li><${Client} ip=${i.ip}>${address(i)}<//> <small>${keptUntil(i)}</small></li>`)}</ul></div>`
 
@@ -163,8 +164,8 @@ const settings = i => i && { weight: i.weight, metadata: i.metadata }
 const closest = (all, i) => all.find(o => JSON.stringify(o.metadata) === JSON.stringify(i.metadata)) ?? all[0]
 
 // changesOf returns only what was edited, so that the application still decides the rest. In 1.x mode the
-// metadata replaces the registered one. A node of 0.6.0 does not say the mode.
-function changesOf(i, values, in1xMode = true) {
+// metadata replaces the registered one.
+function changesOf(i, values, in1xMode) {
   const changes = {}
   if (Number(values.weight) !== i.weight) changes.weight = values.weight
   if (values.metadata !== metadataField(i.metadata).value) {

@@ -2,7 +2,7 @@ import { html, ErrorMessage } from './ui.js'
 import { currentRoute, refresh } from './router.js'
 import { Form, ActionButton } from './form.js'
 import { t } from './i18n.js'
-import { logIn, send } from './api.js'
+import { logIn, send, sessionWasEnded, sessionEndedError } from './api.js'
 import { beginSSO, ssoFailure, forgetSSOFailure } from './sso.js'
 
 const user = { name: 'username', label: t('Username'), autocomplete: 'username', autofocus: true }
@@ -29,8 +29,9 @@ const ssoLogin = server => server?.auth_system_type === 'oidc' && html`<div clas
 // loginPage logs the user in and then returns to the previous page.
 export const loginPage = {
   title: () => t('Log in'),
-  view: (_data, _query, server) => html`${ssoLogin(server)}<${Form} key="sign-in" action=${t('Log in')} run=${submitLogin} fields=${[
-    user, { name: 'password', label: t('Password'), type: 'password', autocomplete: 'current-password' }]} />`,
+  view: (_data, _query, server) => html`${sessionWasEnded() && html`<p class="note" role="alert">${sessionEndedError().message}</p>`}
+    ${ssoLogin(server)}<${Form} key="sign-in" action=${t('Log in')} run=${submitLogin} fields=${[
+    { ...user, verbatim: true }, { name: 'password', label: t('Password'), type: 'password', autocomplete: 'current-password' }]} />`,
 }
 
 // firstAdminPage creates the first administrator. It requires the setup code from the server's log.

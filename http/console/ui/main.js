@@ -8,6 +8,7 @@ import { loginPage, firstAdminPage } from './login.js'
 import { resumeSSO, endSSO } from './sso.js'
 import { pages, menu } from './pages.js'
 import { loadNamespaces, namespaces, namespaceId, namespaceLabel, namespaceOptions, NamespaceId } from './namespace.js'
+import { closeDialogs } from './form.js'
 import { SearchButton } from './search.js'
 import { changePassword } from './users.js'
 
@@ -27,6 +28,7 @@ function namespaceFor({ namespaced: kind }, ns) {
 let server // as last reported
 let rendered = {} // the rendered page, query, data and failure; may lag behind the URL
 let loading, timer
+const refreshes = [] // callbacks that wait for the next data
 
 const defaultInterval = 3000 // ms between polls
 
@@ -70,7 +72,7 @@ async function load() {
     data = await current.load?.(query, controller.signal)
   } catch (error) {
     failure = reported(error)
-    if (!givesAdvice) data = rendered.data
+    if (!givesAdvice && error.status !== 403) data = rendered.data
   } finally {
     clearInterval(overdue)
   }
@@ -80,6 +82,7 @@ async function load() {
   if (!document.hidden && delay < Infinity) timer = setTimeout(load, delay)
   rendered = { page, query, data, failure }
   renderPage()
+  for (const shown of refreshes.splice(0)) shown()
 }
 
 const needsLogin = () => server?.auth_enabled === 'true' || server?.login_page_enabled === 'true'
@@ -119,6 +122,7 @@ function renderPage() {
   const title = current.title(query)
   document.title = `${title} · Nactor`
   const authPage = current === firstAdminPage || current === loginPage
+  if (authPage) closeDialogs() // they show what the previous user may read
   render(html`
     <header>
       <a class="name" href=${link('')}><img src="console/logo.svg" alt="" width="28" height="28" />Nactor</a>
@@ -134,7 +138,7 @@ function renderPage() {
     </header>
     <main class=${authPage ? 'auth-page' : ''} data-stale=${Boolean(failure)}>
       <div class="title"><h1 tabindex="-1">${title}</h1>${current.namespaced && html`<${NamespaceSelector} kind=${current.namespaced} ns=${namespaceId(query.ns)} />`}</div>
-      ${failure && html`<${ErrorMessage} error=${failure} />`}
+      ${failure && html`<${ErrorMessage} error=${failure} retried />`}
       ${data || !current.load ? current.view(data, query, server) : !failure && html`<p class="muted">${t('Loading…')}</p>`}
     </main>`, document.body)
 }
@@ -146,6 +150,9 @@ addEventListener('hashchange', event => {
   // Move the focus now: by the time the data arrives, the user may be typing.
   document.querySelector('h1').focus()
 })
-addEventListener('refresh', load)
+addEventListener('refresh', event => {
+  refreshes.push(event.detail)
+  load()
+})
 document.addEventListener('visibilitychange', () => !document.hidden && load())
 resumeSSO().then(load)

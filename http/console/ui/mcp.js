@@ -1,4 +1,5 @@
-import { html, Table, Badge, Pagination, Filter, pageSize } from './ui.js'
+import { html, Table, Badge, Filter, trimmed } from './ui.js'
+import { Pagination, loadPage } from './paging.js'
 import { link } from './router.js'
 import { t, time } from './i18n.js'
 import { get } from './api.js'
@@ -11,8 +12,12 @@ export const title = ({ name }) => name ?? t('MCP servers')
 export const namespaced = 'ai'
 export { hasMCPServers as inMenu } from './access.js'
 
-export const load = async ({ ns, name, version, q, page }, signal) =>
-  (await get(name ? path : `${path}/list`, { namespaceId: ns, mcpName: name ?? q, version, search: 'blur', pageNo: page, pageSize: pageSize(size) }, signal)).data
+export function load({ name, ...query }, signal) {
+  const { ns, version, q } = trimmed(query)
+  const read = async (route, params) => (await get(route, { namespaceId: ns, ...params }, signal)).data
+  if (name) return read(path, { mcpName: name, version })
+  return loadPage(size, page => read(`${path}/list`, { mcpName: q, search: 'blur', ...page }))
+}
 
 export const view = (data, query) => data.pageItems ? list(data) : server(data, query)
 

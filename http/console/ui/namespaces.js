@@ -1,10 +1,11 @@
-import { html, PagedTable, AdminOnly } from './ui.js'
+import { html, AdminOnly } from './ui.js'
+import { PagedTable } from './paging.js'
 import { link } from './router.js'
 import { openDialog, ActionButton } from './form.js'
 import { t, number } from './i18n.js'
-import { get, send } from './api.js'
+import { get, send, UserError } from './api.js'
 import { isAdmin } from './access.js'
-import { getUsage } from './namespace.js'
+import { getUsage, loadNamespaces, namespaces, namespaceId } from './namespace.js'
 import { unlessChanged } from './conflict.js'
 
 const path = 'v1/console/namespaces'
@@ -33,11 +34,21 @@ export const view = list => html`
 
 const create = () => openDialog({
   title: t('Create namespace'), action: t('Create'),
-  fields: [{ name: 'namespaceName', label: t('Name') },
-    { name: 'customNamespaceId', label: t('Namespace ID'), optional: true, hint: t('Leave empty to generate an ID. It cannot be changed later.') },
-    { name: 'namespaceDesc', label: t('Description'), optional: true }],
-  run: values => send('POST', path, values),
+  fields: [{ name: 'namespaceName', label: t('Name'), maxlength: 128 },
+    { name: 'customNamespaceId', label: t('Namespace ID'), optional: true, maxlength: 128, hint: t('Leave empty to generate an ID. It cannot be changed later.') },
+    { name: 'namespaceDesc', label: t('Description'), optional: true, maxlength: 256 }],
+  run: values => send('POST', path, values).catch(async error => {
+    throw error.unexplained && await explainRejection(values.customNamespaceId) || error
+  }),
 })
+
+// explainRejection returns what is wrong with the ID of a new namespace, if anything. The server only responds false.
+async function explainRejection(id) {
+  if (!/^[\w-]*$/.test(id)) return new UserError(t('A namespace ID may contain only A–Z, a–z, digits, _ and -.'))
+  await loadNamespaces()
+  const taken = id !== '' && namespaces().some(n => n.namespace === namespaceId(id))
+  return taken && new UserError(t('A namespace with the ID {id} already exists.', { id }))
+}
 
 async function edit({ namespace }) {
   const read = async () => {

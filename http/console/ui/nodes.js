@@ -5,21 +5,27 @@ import { t, number, time } from './i18n.js'
 import { get, send, nullIfUnavailable } from './api.js'
 import { isAdmin, getAsAdmin } from './access.js'
 import { translateMessage } from './server-texts.js'
+import { getStatusOverride, overrideWarning } from './switches.js'
 import { sortedByAddress } from './addresses.js'
 
 export const title = () => t('Nodes')
 
 export async function load(_, signal) {
-  const [{ data: nodes }, store, loads] = await Promise.all([
+  const [{ data: nodes }, store, loads, override] = await Promise.all([
     get('v1/core/cluster/nodes', {}, signal),
     nullIfUnavailable(get('v1/ns/operator/cluster/state', {}, signal)),
     getAsAdmin('v2/core/loader/cluster', signal, { detail: [] }),
+    getStatusOverride(signal),
   ])
   const metrics = Object.fromEntries(loads.detail.map(d => [d.address, d.metric]))
-  return nodes.map(n => ({ ...n, leads: store?.voteFor === n.address, ...metrics[n.address] }))
+  return { nodes: nodes.map(n => ({ ...n, leads: store?.voteFor === n.address, ...metrics[n.address] })), override }
 }
 
 const up = n => n.state === 'UP'
+
+// shownState returns the status that clients get from a node. The member list ignores an override.
+export const shownState = (n, override) => up(n) && override || n.state
+
 const lastSeen = at => (at ? time(at) : '–')
 const roundTrip = ms => (ms ? `${number(ms)} ms` : '–')
 const versionCell = ({ nactorVersion, version }) =>
@@ -36,7 +42,8 @@ const versionCell = ({ nactorVersion, version }) =>
   )
 const size = bytes => (bytes >= 1 << 30 ? `${number(bytes / (1 << 30))} GiB` : `${number(bytes / (1 << 20))} MiB`)
 
-export const view = nodes => html`
+export const view = ({ nodes, override }) => html`
+  ${override && html`<p class="note">${overrideWarning(override)}</p>`}
   <${Table}
     label=${t('Nodes')}
     rows=${sortedByAddress(nodes, n => n.address)}
@@ -54,7 +61,7 @@ export const view = nodes => html`
       {
         head: t('Status'),
         cell: n => html`
-          <${Badge} kind=${up(n) && !n.extendInfo.problem ? 'ok' : 'bad'}>${n.state}<//>
+          <${Badge} kind=${shownState(n, override) === 'UP' && !n.extendInfo.problem ? 'ok' : 'bad'}>${shownState(n, override)}<//>
           ${n.extendInfo.removed && html`<p>${t('It was removed. Start a node with an empty home at this address, or delete it from the member lists and restart the others in turn.')}</p>`}
           ${n.state !== 'DOWN' && 'readyToUpgrade' in n.extendInfo && html`
             <p class="muted nowrap">readyToUpgrade: ${String(n.extendInfo.readyToUpgrade)}</p>

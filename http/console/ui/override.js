@@ -1,7 +1,7 @@
 // An operator's override of an instance.
 import { html } from './ui.js'
 import { t, time } from './i18n.js'
-import { send, needsRelease } from './api.js'
+import { send, needsRelease, UserError } from './api.js'
 
 export const removeOverride = params => needsRelease(send('DELETE', 'v1/ns/instance/override', params))
 
@@ -22,7 +22,12 @@ export function Override({ of: i }) {
 
 // operatorMetadata returns the part of an instance's edited metadata that belongs in its override, as JSON.
 export function operatorMetadata(i, json) {
-  const registered = (i.registered ?? i).metadata
+  const registered = (i.registered ?? i).metadata, edited = JSON.parse(json)
+  const deleted = Object.keys(registered).filter(k => !Object.hasOwn(edited, k))
+  if (deleted.length > 0) {
+    throw new UserError(t('A key that the application has registered cannot be deleted here: {keys}. Give it another value, or remove it in the application.',
+      { keys: deleted.join(', ') }))
+  }
   const isSet = ([k, v]) => v !== registered[k] || v === i.override?.metadata[k]
-  return JSON.stringify(Object.fromEntries(Object.entries(JSON.parse(json)).filter(isSet)))
+  return JSON.stringify(Object.fromEntries(Object.entries(edited).filter(isSet)))
 }

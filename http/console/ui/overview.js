@@ -6,6 +6,7 @@ import { get, nullIfUnavailable } from './api.js'
 import { NoServices } from './services.js'
 import { Chart } from './chart.js'
 import { Alerts, loadAlerts, alertsOf } from './alerts.js'
+import { shownState } from './nodes.js'
 import { stage } from './upgrade.js'
 
 export const title = () => t('Overview')
@@ -16,7 +17,7 @@ export async function load(_, signal) {
 }
 
 export function view({ figures, filtered, subscribersEstimated, missingNodes, alerts, upgrade }) {
-  const now = figures.at(-1), unavailable = alerts.nodes.filter(n => n.state !== 'UP').length
+  const now = figures.at(-1), unavailable = alerts.nodes.filter(n => shownState(n, alerts.statusOverride) !== 'UP').length
   const times = figures.map(f => f.at)
   const chart = (title, value, unit) => html`<${Chart} title=${title} times=${times} values=${figures.map(value)} unit=${unit} />`
   const progress = upgrade?.progress

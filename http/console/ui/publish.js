@@ -4,10 +4,11 @@ import { openDialog } from './form.js'
 import { t, time, number } from './i18n.js'
 import { get, send, mapConcurrently, UserError, staleError } from './api.js'
 import { Diff, formatOf } from './editor.js'
+import { DetailChanges } from './details.js'
 import { modeField, planFields, reviewRollout } from './plan.js'
 import { syntaxErrorOf, forces, SyntaxNote } from './syntax.js'
 import { confirmPublished } from './published.js'
-import { sortedByAddress } from './addresses.js'
+import { sortedByAddress, splitAddresses, isIP } from './addresses.js'
 
 export const path = 'v1/cs/configs'
 
@@ -53,12 +54,29 @@ export function Audience({ releases }) {
   `
 }
 
-const GrayAudience = ({ releases }) => html`
-  <p>${t('Only the clients of this gray release receive the new content.')}</p>
-  ${releases.some(r => r.rollout) && html`
-    <p class="note">${t('A beta release replaces that of the rollout under way, and stops it.')}</p>
-  `}
-`
+// GrayAudience says who gets a gray release, and which gray release it replaces. edited is the one that the
+// user started from, if any.
+function GrayAudience({ releases, edited, betaIps = '', tag = '' }) {
+  const existing = releases.find(r => r.tag === tag), addresses = splitAddresses(betaIps)
+  const dropped = existing && !tag ? splitAddresses(existing.betaIps).filter(ip => !addresses.includes(ip)) : []
+  const notes = existing?.rollout ? [t('A beta release replaces that of the rollout under way, and stops it.')] : [
+    existing && edited?.tag !== tag && (tag
+      ? t('This overwrites the gray release for {target}.', { target: targetOf(existing) })
+      : t('A configuration has only one beta release. Publishing for IPs overwrites the beta release for {target}.', { target: targetOf(existing) })),
+    addresses.length > 0 && dropped.length > 0 && t('These clients lose their gray release and revert to the regular content: {ips}', { ips: dropped.join(', ') }),
+    !existing && edited?.tag === tag && t('This gray release has ended in the meantime. Publishing starts it again.'),
+  ].filter(Boolean)
+  return html`
+    <p>${t('Only the clients of this gray release receive the new content.')}</p>
+    ${notes.length > 0 && html`<div class="note" role="alert">${notes.map(note => html`<p>${note}</p>`)}</div>`}
+  `
+}
+
+// publicationOf returns the author and the time of a config or a gray release, for a sentence.
+export const publicationOf = version => ({
+  who: version.createUser || version.createIp || t('Someone else'),
+  time: time(version.modifyTime ?? version.lastModified),
+})
 
 // Changes shows how content differs from current, and in a conflict also how that differs from base.
 export function Changes({
@@ -74,10 +92,7 @@ export function Changes({
   const theirs = () =>
     !current
       ? t('Someone else deleted this configuration in the meantime.')
-      : t('{who} published another version at {time}. Publishing overwrites it.', {
-          who: current.createUser || current.createIp || t('Someone else'),
-          time: time(current.modifyTime ?? current.lastModified),
-        })
+      : t('{who} published another version at {time}. Publishing overwrites it.', publicationOf(current))
   return html`
     ${note && html`
       <p class="note" role="alert">${note}</p>
@@ -117,18 +132,39 @@ const targetFields = to =>
     },
   ].map(field => ({ ...field, optional: true, when: v => v.mode === 'gray' }))
 
-// reviewPublish shows what publishing changes, and publishes on confirmation. base is the version
-// that the user started from: the config, or the gray release in to. If it is no longer current, the
+// grayTargetOf returns the target that the fields name: {betaIps, tag}, one of which is empty.
+function grayTargetOf({ betaIps, tag }) {
+  const addresses = splitAddresses(betaIps), invalid = addresses.filter(address => !isIP(address))
+  if ((addresses.length > 0) === (tag !== '')) throw new UserError(t('Enter either beta IPs or a tag. To target both, publish twice.'))
+  if (invalid.length > 0) throw new UserError(t('These are not IP addresses: {list}', { list: invalid.join(', ') }))
+  return { betaIps: addresses.join(), tag }
+}
+
+// Only a gray release has a tag, which is empty for the beta release.
+const isGray = version => version?.tag !== undefined
+
+// affected returns the state of the gray releases that a publication to a target ends or overwrites. The MD5
+// that the server compares covers neither their clients nor a new rollout.
+const affected = (releases, to) =>
+  JSON.stringify(releases.filter(r => to ? r.tag === to.tag : r.rollout).map(r => r.rollout ?? r.betaIps))
+
+// reviewPublish shows what publishing changes, and publishes on confirmation. to is the target if that is a gray
+// release. base is the version that the user started from. If it is no longer current, the
 // dialog also shows the other change. If chooseTarget is set, the user can choose a rollout or a gray release.
 // reviewed has the modification times of the config and its beta release. With it, any change since is an error.
 export async function reviewPublish(spec) {
   const { key, base, version, to, title, action, note, chooseTarget, done, reviewed } = spec
+  const { origin } = { origin: base, ...spec } // base changes if the dialog is shown again
   const [config, releases] = await Promise.all([getConfig(key), getReleases(key)])
   const releaseFor = tag => releases.find(r => r.tag === tag)
-  const current = (to && releaseFor(to.tag)) || config
+  const overwritten = to ? releaseFor(to.tag) : config
+  const current = overwritten ?? config
   const format = spec.format ?? formatOf(config, key.dataId)
-  const conflict = current?.md5 !== base?.md5
+  const conflict = current?.md5 !== base?.md5 && (!to || Boolean(overwritten))
   if (conflict && reviewed) throw staleError()
+  // Content that comes from a gray release lacks what was published since that gray release began.
+  const lacksRegularVersion = isGray(origin) && config && config.md5 !== origin.md5 &&
+    (origin.outdated || config.modifyTime > origin.lastModified)
   const syntaxError =
     version.encryptedDataKey && !config?.decrypted ? null : await syntaxErrorOf(key.dataId, format, version.content)
   const mayRollOut = config && (config.decrypted || (!config.encryptedDataKey && !version.encryptedDataKey))
@@ -136,10 +172,45 @@ export async function reviewPublish(spec) {
     mayRollOut ? ['all', 'steps', 'gray'] : ['all', 'gray'],
     spec.mode ?? (to ? 'gray' : 'all'),
   )
+  const overwrites = ({ mode, tag = '' }) =>
+    conflict || (mode === 'gray' ? releaseFor(tag) === current && isGray(current) && origin?.tag !== tag : lacksRegularVersion)
+
+  async function publish(values) {
+    const { mode } = values
+    const gray = mode === 'gray' && grayTargetOf(values)
+    const target = gray ? releaseFor(gray.tag) : config
+    const reviewAgain = change => reviewPublish({ ...spec, origin, mode, base: target, to: gray, ...change })
+    if (target && target !== current) { // the diff was for another target
+      return reviewAgain({ base: origin?.tag === target.tag ? origin : target })
+    }
+    if (mode === 'steps') {
+      return reviewRollout(key, '', { content: version.content, baseMd5: config.md5, force: forces(syntaxError) }, values, done)
+    }
+    if (!reviewed && affected(await getReleases(key), gray) !== affected(releases, gray)) {
+      return reviewAgain({ note: t('The gray releases have changed in the meantime, so nothing was published. Review this again.') })
+    }
+    const headers = {
+      ...ifUnchanged(target),
+      ...spec.headers,
+      ...(reviewed && { 'Nactor-Cas-Modified': reviewed }),
+      ...(gray.betaIps && { betaIps: gray.betaIps }),
+    }
+    const { content, encryptedDataKey } = version
+    try {
+      const params = { ...key, ...spec.attributes, content, encryptedDataKey, type: format, appName: spec.appName, tag: gray.tag || null }
+      await send('POST', path, params, undefined, headers)
+    } catch (error) {
+      if (error.stale && !reviewed) return reviewAgain()
+      throw error
+    }
+    await confirmPublished({ content, gray, tag: gray.tag })
+    await done?.()
+  }
+
   openDialog({
     title,
     ns: key.tenant,
-    danger: conflict,
+    danger: overwrites({ mode: modes.value, ...to }),
     wide: true,
     fields: chooseTarget ? [modes, ...planFields(key), ...targetFields(to)] : [],
     body: html`
@@ -154,60 +225,21 @@ export async function reviewPublish(spec) {
         label=${current === config ? undefined : t('Current gray release')}
         newLabel=${spec.newLabel}
       />
+      ${spec.attributes && html`<${DetailChanges} config=${config} params=${{ ...spec.attributes, type: format, appName: spec.appName }} />`}
     `,
-    summary: ({ mode }) => {
-      const Recipients = mode === 'gray' ? GrayAudience : Audience
-      return mode !== 'steps' && html`<${Recipients} releases=${releases} />`
-    },
-    action: ({ mode }) =>
-      mode === 'steps' ? t('Preview') : conflict ? t('Overwrite') : syntaxError ? t('Publish anyway') : action,
-    run: async values => {
-      const { mode, betaIps, tag } = values
-      const gray = mode === 'gray'
-      if (gray && !betaIps === !tag) {
-        throw new UserError(t('Enter either beta IPs or a tag. To target both, publish twice.'))
-      }
-      const target = gray ? releaseFor(tag) : config
-      const headers = {
-        ...ifUnchanged(target),
-        ...spec.headers,
-        ...(reviewed && { 'Nactor-Cas-Modified': reviewed }),
-      }
-      const reviewAgain = () => reviewPublish({ ...spec, mode, base: target, to: gray && { betaIps, tag } })
-      if (target && target !== current) return reviewAgain() // the diff was for another target
-      if (mode === 'steps') {
-        return reviewRollout(
-          key,
-          '',
-          { content: version.content, baseMd5: config.md5, force: forces(syntaxError) },
-          values,
-          done,
-        )
-      }
-      if (betaIps) headers.betaIps = betaIps.replace(/[\s,;，；、]+/g, ',') // Chinese punctuation is not valid in a header
-      try {
-        await send(
-          'POST',
-          path,
-          {
-            ...key,
-            ...spec.attributes,
-            content: version.content,
-            encryptedDataKey: version.encryptedDataKey,
-            type: format,
-            appName: spec.appName,
-            tag: tag || null,
-          },
-          undefined,
-          headers,
-        )
-      } catch (error) {
-        if (error.stale && !reviewed) return reviewAgain()
-        throw error
-      }
-      confirmPublished({ content: version.content, gray, tag: tag?.trim() })
-      await done?.()
-    },
+    summary: ({ mode, betaIps, tag }) => mode === 'gray'
+      ? html`<${GrayAudience} releases=${releases} edited=${origin} betaIps=${betaIps} tag=${tag} />`
+      : html`
+        ${lacksRegularVersion && html`
+          <p class="note" role="alert">
+            ${t('{who} published another version at {time}, after this gray release began. Publishing overwrites it.', publicationOf(config))}
+          </p>
+        `}
+        ${mode !== 'steps' && html`<${Audience} releases=${releases} />`}
+      `,
+    action: values =>
+      values.mode === 'steps' ? t('Preview') : overwrites(values) ? t('Overwrite') : syntaxError ? t('Publish anyway') : action,
+    run: publish,
   })
 }
 

@@ -7,8 +7,10 @@ let published = null // until the user edits again, or leaves the page
 let shownListeners = []
 
 // confirmPublished takes a version, {content, gray, tag}. A gray release without a tag is the beta release.
+// It resolves once the page has the version. Until then, an edit would start from the previous content.
 export function confirmPublished(version) {
   published = { ...version, listenersBefore: shownListeners }
+  return refresh()
 }
 
 export function dismissPublished() {

@@ -31,7 +31,7 @@ export function State({ of: r }) {
 // reasonText explains a state. What a person wrote is not translated.
 export function reasonText({ code, message, user, comment }) {
   if (code !== 'operator') return sentence(message)
-  return [t('Requested by {user}.', { user: user ?? t('not logged in') }), comment].filter(Boolean).join(' ')
+  return [user ? t('Requested by {user}.', { user }) : t('Requested without a login.'), comment].filter(Boolean).join(' ')
 }
 
 // Rollouts shows those that are open, and the one that ended last unless another is under way
@@ -111,7 +111,7 @@ async function review(r) {
     run: async values => {
       if (values.mode === 'steps') return reviewRollout(key, '/approve', params, values)
       await command(r, 'approve', params)
-      confirmPublished({ content })
+      await confirmPublished({ content })
     },
   })
 }
@@ -129,7 +129,7 @@ async function finish(r) {
     body: html`${diff}<${Audience} releases=${releases.filter(release => !release.rollout)} />`,
     run: async () => {
       await command(r, 'finish')
-      confirmPublished({ content })
+      await confirmPublished({ content })
     },
   })
 }

@@ -1,5 +1,6 @@
 // The rollouts and proposals of all namespaces.
-import { html, PagedTable, Empty } from './ui.js'
+import { html, Empty } from './ui.js'
+import { PagedTable } from './paging.js'
 import { link } from './router.js'
 import { t, time } from './i18n.js'
 import { namespaceId, namespaceLabel } from './namespace.js'

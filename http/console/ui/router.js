@@ -29,5 +29,5 @@ export function updateQuery(change) {
   location.replace(link(page, { ...query, page: '', ...change }))
 }
 
-// refresh reloads the current page's data. Call it after a write.
-export const refresh = () => dispatchEvent(new Event('refresh'))
+// refresh reloads the current page's data. Call it after a write. It resolves once the page shows the result.
+export const refresh = () => new Promise(shown => dispatchEvent(new CustomEvent('refresh', { detail: shown })))

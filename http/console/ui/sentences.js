@@ -6,9 +6,9 @@ import { translateMessage } from './server-texts.js'
 import { namespaceId, namespaceLabel } from './namespace.js'
 import { sentence } from './plan.js'
 import { Client } from './clients.js'
+import { hostOf } from './addresses.js'
 
 const code = text => html`<span class="code">${text}</span>`
-const hostOf = address => /^(?:\[(.*)\]|([^:]*)):\d+$/.exec(address)?.slice(1).join('') ?? address
 const client = address => html`<${Client} ip=${hostOf(address)}>${address}<//>`
 const clients = list => html`<span>${list.map((address, i) => [i > 0 && ', ', client(address)])}</span>`
 

@@ -1,5 +1,6 @@
 // Service details: instances, clusters and subscribers.
-import { html, Table, pageSize } from './ui.js'
+import { html, Table } from './ui.js'
+import { loadPage } from './paging.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t } from './i18n.js'
@@ -32,21 +33,10 @@ export async function load(query, signal) {
 
 async function loadService(query, signal) {
   const key = keyOf(query)
+  const filter = { clusterName: query.cluster ?? '', health: query.sick ? 'unhealthy' : null, contains: query.q }
   const [{ service, clusters }, { list, count, in1xMode, kept }, subscribers] = await Promise.all([
     get('v1/ns/catalog/service', key, signal),
-    get(
-      'v1/ns/catalog/instances',
-      {
-        ...key,
-        clusterName: query.cluster ?? '',
-        health: query.sick ? 'unhealthy' : null,
-        contains: query.q,
-        pageNo: query.page ?? 1,
-        pageSize: pageSize(size),
-        withOverrides: true,
-      },
-      signal,
-    ),
+    loadPage(size, page => get('v1/ns/catalog/instances', { ...key, ...filter, ...page, withOverrides: true }, signal)),
     getSubscribers(key, signal),
   ])
   return { service, clusters, list, count, in1xMode, kept, ...subscribers }
@@ -79,7 +69,7 @@ export function view({ service, clusters, list, count, in1xMode, kept, health, s
     ${
       mayWriteService(key) &&
       html`<p class="actions"><button onClick=${() => edit(key, service)}>${t('Edit service')}</button>
-      <button onClick=${() => remove(key)}>${t('Delete service')}</button></p>`
+      <button onClick=${() => remove(key, kept)}>${t('Delete service')}</button></p>`
     }
     <${Examples} key=${JSON.stringify(key)} of=${serviceExamples(query.ns ?? '', query.group, query.name)} />
     <h2>${t('Instances')}</h2>
@@ -89,7 +79,7 @@ export function view({ service, clusters, list, count, in1xMode, kept, health, s
       ${tab('', t('All clusters'))}${clusters.map(c => tab(c.name, c.name))}</nav>`
     }
     <${Instances} of=${key} list=${list} count=${count} in1xMode=${in1xMode} health=${health} clusters=${several && !cluster} />
-    ${kept && html`<${KeptDrains} list=${kept} />`}
+    ${kept && html`<${KeptDrains} list=${kept} text=${t('These drained instances are not running. They stay offline when they return.')} />`}
     ${clusters.length > 0 && html`<${Clusters} of=${key} list=${clusters} />`}
     <h2>${t('Subscribers')}</h2>
     ${
@@ -139,11 +129,12 @@ const edit = (key, s) =>
     ),
   })
 
-const remove = key =>
+const remove = (key, kept) =>
   openDialog({
     title: t('Delete {what}?', { what: key.serviceName }),
     ns: key.namespaceId,
     text: t('Only a service with no instances can be deleted. Its metadata and settings are deleted with it.'),
+    body: kept && html`<${KeptDrains} list=${kept} text=${t('This ends the drains of these instances. They are online when they return.')} />`,
     action: t('Delete'),
     danger: true,
     run: async () => {

@@ -1,8 +1,9 @@
-import { html, Table, Empty, Pagination, Filter, SelectFilter, CheckboxFilter, Command, pageSize } from './ui.js'
+import { html, Table, Empty, Filter, SelectFilter, CheckboxFilter, Command, trimmed } from './ui.js'
+import { Pagination, loadPage } from './paging.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
-import { get, send } from './api.js'
+import { get, send, UserError } from './api.js'
 import { mayCreate } from './access.js'
 import { namespaceLabel, findElsewhere, Elsewhere } from './namespace.js'
 import { curlCommand } from './examples.js'
@@ -14,9 +15,14 @@ export const title = () => t('Services')
 export const functionMode = 'naming'
 export const namespaced = 'naming'
 
-export async function load({ ns, q, group, health, sort, full, page = 1 }, signal) {
-  const { data } = await get('v1/ns/catalog/health/services', {
-    namespaceId: ns, serviceNameParam: q, groupNameParam: group, pageNo: page, pageSize: pageSize(size), ...health === 'outage' ? { outage: true } : { health: health || null }, worstFirst: sort !== 'name', hasIpCount: full }, signal)
+export async function load(query, signal) {
+  const { ns, q = '', group, health, sort, full } = trimmed(query)
+  const [name, namedGroup] = q.split('@@').reverse() // logs and clients write GROUP@@name
+  const filter = {
+    namespaceId: ns, serviceNameParam: name, groupNameParam: namedGroup || group, worstFirst: sort !== 'name', hasIpCount: full,
+    ...health === 'outage' ? { outage: true } : { health: health || null },
+  }
+  const data = await loadPage(size, async page => (await get('v1/ns/catalog/health/services', { ...filter, ...page }, signal)).data)
   return { ...data, elsewhere: data.count ? [] : await findElsewhere(ns, 'serviceCount', signal) }
 }
 
@@ -34,7 +40,7 @@ export function view({ count, services, elsewhere }, { ns, q, group, health, ful
       ${add}</div>
     ${count ? html`<${Table} label=${t('Services')} rows=${services} name=${s => `${s.groupName}@@${s.name}`} columns=${columns} order=${sort} />
       <p class="muted">${t('Total: {count}', { count: number(count) })}</p><${Pagination} count=${count} size=${size} />`
-      : html`<p>${t('No matching services. This filter is case-sensitive; Search is not, and covers all namespaces.')}</p>`}`
+      : html`<p>${t('No matching services.')} ${/[a-z]/i.test([q, group].join()) && t('This filter is case-sensitive; Search is not, and covers all namespaces.')}</p>`}`
 }
 
 export const NoServices = ({ ns, children }) => html`<${Empty} title=${t('No services registered yet')}>
@@ -62,5 +68,9 @@ const create = (ns = '') => openDialog({
   title: t('Create service'), ns, action: t('Create'),
   text: t('A service created here is kept even when it has no instances. Services that clients register are created automatically.'),
   fields: [{ name: 'serviceName', label: t('Name') }, { name: 'groupName', label: t('Group'), value: 'DEFAULT_GROUP' }],
-  run: values => send('POST', 'v1/ns/service', { ...values, namespaceId: ns }),
+  run: values => {
+    // The server would take what precedes it for the group.
+    if (Object.values(values).some(name => name.includes('@@'))) throw new UserError(t('Neither the name nor the group may contain @@.'))
+    return send('POST', 'v1/ns/service', { ...values, namespaceId: ns })
+  },
 })

@@ -1,10 +1,12 @@
 // The events of all nodes, with filters that are kept in the URL.
-import { html, Badge, Filter, SelectFilter, CheckboxFilter, PageSize, pageSize } from './ui.js'
+import { html, Badge, Filter, SelectFilter, CheckboxFilter, trimmed } from './ui.js'
+import { PageSize, pageSize, scrollToList } from './paging.js'
 import { link, updateQuery, refresh } from './router.js'
 import { t } from './i18n.js'
 import { isAdmin } from './access.js'
 import { namespaceOptions, namespaceLabel } from './namespace.js'
 import { Events } from './events.js'
+import { hostOf } from './addresses.js'
 
 export const title = () => t('Timeline')
 export const load = () => true // Events loads its data, but must wait until the shell has checked the login
@@ -62,12 +64,17 @@ function showAround(event) {
   updateQuery({ since: new Date(date - margin).toISOString(), until: new Date(+date + margin).toISOString() })
 }
 
+function whyNone({ since, until, group, service, config, user }) {
+  if (new Date(since) >= new Date(until)) return t('From must be earlier than To.')
+  return [t('No events that you may read match.'), ' ', /[a-z]/i.test([group, service, config, user].join()) && t('Names are case-sensitive.')]
+}
+
 export function view(_, { page, paused, ...query }) {
-  const { since, until, namespace, group, service, config, ip, user, kind, exact, unfolded } = query
+  const { since, until, namespace, group, service, config, ip, user, kind, exact, unfolded } = trimmed(query)
   const filter = { since, until, namespace, group, service, config, ip, user, kind, exact, unfolded }
   const active = [since || until, namespace, group, service, config, ip, user, kind].filter(Boolean).length
   const namespaces = [['', t('All namespaces')], ...namespaceOptions().map(o => [o.value || 'public', o.label])]
-  const pageLink = (to, text) => html`<a class="button" href=${link('timeline', { ...filter, paused, size: query.size, page: to })}>${text}</a>`
+  const pageLink = (to, text) => html`<a class="button" href=${link('timeline', { ...filter, paused, size: query.size, page: to })} onClick=${scrollToList}>${text}</a>`
   return html`
     <details class="foldable" open=${!phone.matches}><summary>${t('Filters')} ${active > 0 && html`<${Badge}>${active}<//>`}</summary>
     <div class="filters">
@@ -83,8 +90,8 @@ export function view(_, { page, paused, ...query }) {
       <${Filter} name="ip" label="IP" /><${Filter} name="user" label=${t('Operator')} />
       ${exact && html`<${CheckboxFilter} name="exact" label=${t('Whole names only')} />`}
       ${unfolded && html`<${CheckboxFilter} name="unfolded" label=${t('List each change of an import')} />`}</div></details>
-    <${Events} filter=${{ since, until, namespace, group, service, config, ip, user, kind, partial: exact ? '' : 'true', fold: unfolded ? '' : 'true' }}
-      cursor=${page} limit=${pageSize(50)} paused=${paused === 'true'} none=${t('No events that you may read match. Names are case-sensitive.')}
+    <${Events} filter=${{ since, until, namespace, group, service, config, ip: ip && hostOf(ip), user, kind, partial: exact ? '' : 'true', fold: unfolded ? '' : 'true' }}
+      cursor=${page} limit=${pageSize(50)} paused=${paused === 'true'} none=${whyNone(filter)}
       footer=${next => (page || next || query.size) && html`<nav class="pages" aria-label=${t('Pagination')}>${page && pageLink('', t('Newest'))}${next && pageLink(next, t('Older'))}
         <${PageSize} size=${pageSize(50)} onChange=${size => updateQuery({ size, page })} /></nav>`} />
     <p class="muted">${t('Times are in the time zone {zone}.', { zone: Intl.DateTimeFormat().resolvedOptions().timeZone })}</p>`

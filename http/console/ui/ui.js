@@ -4,7 +4,7 @@ import htm from './vendor/htm.js'
 import { t } from './i18n.js'
 import { session } from './api.js'
 import { isAdmin } from './access.js'
-import { currentRoute, link, updateQuery, loginLink } from './router.js'
+import { currentRoute, updateQuery, loginLink } from './router.js'
 
 export { render, Component }
 export const html = htm.bind(h)
@@ -41,49 +41,13 @@ export const Badge = ({ kind = '', children }) => html`<span class="badge ${kind
 // Empty is an empty state that explains how to get started.
 export const Empty = ({ title, children }) => html`<div class="empty"><h2>${title}</h2>${children}</div>`
 
-const pageSizes = [10, 20, 50, 100, 200]
-
-// pageSize returns the size in the URL, or else the list's usual one.
-export function pageSize(usual) {
-  const size = Number(currentRoute().query.size)
-  return pageSizes.includes(size) ? size : usual
-}
-
-// PageSize selects the page size. onChange gets the new one.
-export const PageSize = ({ size, onChange }) => html`<label class="filter">${t('Per page')}<select onChange=${e => onChange(Number(e.target.value))}>
-  ${pageSizes.map(n => html`<option value=${n} selected=${n === size}>${n}</option>`)}</select></label>`
-
-// PagedTable is a Table of one page of its rows. Each on a page needs a param of its own.
-export function PagedTable({ rows, param = 'page', ...table }) {
-  const usual = 50, size = pageSize(usual)
-  const now = Math.max(1, Math.min(Number(currentRoute().query[param]) || 1, Math.ceil(rows.length / size)))
-  return html`<${Table} ...${table} rows=${rows.slice((now - 1) * size, now * size)} />
-    <${Pagination} count=${rows.length} size=${usual} param=${param} now=${now} />`
-}
-
-// Pagination moves through a list. size is its usual page size, and param the query parameter with the page number.
-export function Pagination({ count, size: usual, param = 'page', now = Number(currentRoute().query[param] ?? 1) }) {
-  const { page, query } = currentRoute(), size = pageSize(usual)
-  const last = Math.ceil(count / size)
-  if (count <= Math.min(size, usual) && now === 1) return null
-  const linkTo = to => link(page, { ...query, [param]: to })
-  const step = (to, text, off) => off ? html`<span class="button off" role="link" aria-disabled="true">${text}</span>` : html`<a class="button" href=${linkTo(to)}>${text}</a>`
-  const jump = event => {
-    event.preventDefault()
-    location.hash = linkTo(event.target.elements.to.valueAsNumber)
-    event.target.reset()
-  }
-  const resize = to => updateQuery({ size: to, [param]: Math.floor((Math.min(now, last) - 1) * size / to) + 1 }) // the first row stays in view
-  return html`<nav class="pages" aria-label=${t('Pagination')}>
-    <div>${step(Math.min(now - 1, last), t('Previous'), now <= 1)}<span>${t('Page {now} of {last}', { now, last })}</span>${step(now + 1, t('Next'), now >= last)}</div>
-    ${last > 2 && html`<form class="filter" onSubmit=${jump}><label class="filter">${t('Go to page')}
-      <input name="to" type="number" min="1" max=${last} required /></label><button>${t('Go')}</button></form>`}
-    <${PageSize} size=${size} onChange=${resize} /></nav>`
-}
-
 // Filter is a search field that updates a query parameter as the user types.
 export const Filter = ({ name, label }) => html`<label class="filter">${label}
   <input type="search" value=${currentRoute().query[name] ?? ''} onInput=${e => updateQuery({ [name]: e.target.value })} /></label>`
+
+// trimmed returns a query without the spaces that pasted texts bring into its filters. The URL keeps them, so
+// that a Filter does not drop a space that is being typed.
+export const trimmed = query => Object.fromEntries(Object.entries(query).map(([name, value]) => [name, value.trim()]))
 
 // SelectFilter is a dropdown bound to a query parameter. Options are [value, text]; the default is
 // fallback, or else the first.
@@ -110,10 +74,11 @@ export class Command extends Component {
   }
 }
 
-// ErrorMessage shows an error and, for a 403, how to get access.
-export function ErrorMessage({ error }) {
+// ErrorMessage shows an error and, for a 403, how to get access. retried means that the page repeats the request.
+export function ErrorMessage({ error, retried }) {
   if (error.status !== 403 || session()) {
     return html`<div class="error" role="alert"><p>${error.message}</p>${error.details}
+      ${retried && error.noResponse && html`<p>${t('The page retries automatically.')}</p>`}
       ${error.status === 403 && html`<p>${t('You are logged in as {user}, who does not have permission to do this.', { user: session().user })}</p>`}
       ${error.needs && html`<p>${t('Ask an administrator for {permission}.', { permission: error.needs })}</p>`}</div>`
   }

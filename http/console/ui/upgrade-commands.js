@@ -8,6 +8,15 @@ export const Start = ({ node }) => lacksScripts(node)
   ? html`<p>${t('Start {node} as you did before. Its home is {home}.', names(node))}</p>`
   : html`<${RunOn} node=${node} commands=${start(node)} />`
 
+// StartOld is for a 1.X node that is down, most likely because it was stopped for its replacement.
+export function StartOld({ node }) {
+  if (node.java) return html`<p>${t('If nactor upgrade replace is running there, wait until it has finished. Otherwise start the node.')}</p><${Start} node=${node} />`
+  const replace = lacksScripts(node)
+    ? html`<p>${t('Start {node} without nactor.as-version or --as-version. Its home is {home}.', names(node))}</p>`
+    : html`<${RunOn} node=${node} commands=${startAfter(node, toV2)} />`
+  return html`${replace}<p class="muted">${t('That completes its replacement. To leave it on 1.X for now, keep the setting.')}</p>`
+}
+
 // Remove is for a node that will not come back. Only Nactor nodes are in the raft cluster.
 export const Remove = ({ node }) => node.java || node.status === 'absent'
   ? html`<p>${t('If it has failed permanently, remove its address from the member lists of all nodes, and restart them in turn.')}</p>`
@@ -18,7 +27,7 @@ export const Remove = ({ node }) => node.java || node.status === 'absent'
 export function Replace({ node }) {
   if (node.java) return html`<${RunOn} node=${node} commands=${`nactor upgrade replace --home ${home(node)}`} />`
   if (lacksScripts(node)) return html`<p>${t('Restart {node} without nactor.as-version or --as-version. Its home is {home}.', names(node))}</p>`
-  return html`<${RunOn} node=${node} commands=${restart(node, 'sed -i /nactor.as-version/d')} />`
+  return html`<${RunOn} node=${node} commands=${restart(node, toV2)} />`
 }
 
 // Downgrade is the inverse of Replace.
@@ -42,4 +51,6 @@ const lacksScripts = node => installationOf(node.id)?.scripts === false
 const quote = path => /^[\w./-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
 const home = node => quote(installationOf(node.id)?.home ?? '.')
 const start = node => `sh ${home(node)}/bin/startup.sh${usesDatabase() ? '' : ' -p embedded'}`
-const restart = (node, edit) => `sh ${home(node)}/bin/shutdown.sh\n${edit} ${home(node)}/conf/application.properties\n${start(node)}`
+const startAfter = (node, edit) => `${edit} ${home(node)}/conf/application.properties\n${start(node)}`
+const restart = (node, edit) => `sh ${home(node)}/bin/shutdown.sh\n${startAfter(node, edit)}`
+const toV2 = 'sed -i /nactor.as-version/d'

@@ -4,7 +4,7 @@ import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
 import { get, send } from './api.js'
-import { Start, Remove, Replace, Downgrade } from './upgrade-commands.js'
+import { Start, StartOld, Remove, Replace, Downgrade } from './upgrade-commands.js'
 import { Steps, Diagram } from './upgrade-diagram.js'
 import { namespaceId, Namespace } from './namespace.js'
 import { translateMessage } from './server-texts.js'
@@ -125,10 +125,13 @@ function NextStep({ upgrade }) {
   const awaited = member => next || mode === 'v2' || waitsFor.some(text => text.startsWith(`${member.address} `))
   const missing = members.filter(isDown).find(awaited)
   if (missing) {
+    const mayBeRollingBack = !upgrade.progress.never1x && upgrade.progress.nodes[members.indexOf(missing)].replaced
     return html`<h2>${t('Next: bring {node} back', { node: missing.address })}</h2>
       <p>${t('The node is not responding, and the other nodes are waiting for it.')}${' '}
         ${next && t('Do not replace another node yet.')}</p>
-      <${Start} node=${missing} /><${Remove} node=${missing} />`
+      ${mayBeRollingBack && html`<p>${t('If you have stopped it to roll back, go on with the steps under Roll back to 1.X. Otherwise:')}</p>`}
+      <${isV1(missing) || missing.java ? StartOld : Start} node=${missing} /><${Remove} node=${missing} />
+      ${mayBeRollingBack && html`<${Rollback} key="rollback" upgrade=${upgrade} />`}`
   }
   if (next?.allowed) {
     return html`<h2>${t('Next: replace {node}', { node: next.address })}</h2>

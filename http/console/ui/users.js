@@ -1,5 +1,6 @@
 // Users, roles and permissions on one page. A single form creates a user with a role and a permission.
-import { html, PagedTable, Badge, Empty } from './ui.js'
+import { html, Badge, Empty } from './ui.js'
+import { PagedTable } from './paging.js'
 import { openDialog } from './form.js'
 import { t } from './i18n.js'
 import { get, send, UserError } from './api.js'
