@@ -27,13 +27,13 @@ export const importConfigs = (ns = '') =>
   })
 
 function review(ns, file) {
-  const form = new FormData()
-  form.set('file', file)
-  const request = async params => {
+  const request = async (params, fingerprints) => {
+    const form = new FormData()
+    form.set('file', file)
+    if (fingerprints?.every(Boolean)) form.set('fingerprints', fingerprints.join())
     const query = new URLSearchParams({ import: true, namespace: ns, ...params })
     return (await send('POST', `${path}?${query}`, form)).data
   }
-  // A node of 0.6.0 sends no content.
   const withContent = item => (item.content ? { ...item, loadContent: () => item.content } : item)
   return reviewImport({
     ns,
@@ -45,6 +45,6 @@ function review(ns, file) {
       const plan = await request({ preview: true })
       return { ...plan, items: plan.items.map(withContent) }
     },
-    write: policy => request({ policy }),
+    write: (policy, items) => request({ policy }, items?.map(item => item.fingerprint)),
   })
 }

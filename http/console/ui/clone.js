@@ -12,7 +12,7 @@ import { reviewImport, nameOf } from './import-review.js'
 async function request(query, list) {
   const sum = {}
   for (let from = 0, size = 1000; from < list.length;) {
-    const part = list.slice(from, from + size).map(c => ({ cfgId: c.source.id, dataId: c.dataId, group: c.group }))
+    const part = list.slice(from, from + size).map(c => ({ cfgId: c.source.id, dataId: c.dataId, group: c.group, fingerprint: c.fingerprint }))
     try {
       const { data } = await send('POST', `${path}?${new URLSearchParams({ clone: true, ...query })}`, part)
       for (const [name, value] of Object.entries(data)) {
@@ -21,7 +21,7 @@ async function request(query, list) {
       from += size
     } catch (error) {
       if (!error.tooMuch || part.length === 1) {
-        throw Object.assign(error, { details: sum.succCount > 0 && html`<p>${t('{n} cloned', { n: sum.succCount })}</p>` })
+        throw Object.assign(error, { written: sum.succCount, details: sum.succCount > 0 && html`<p>${t('{n} cloned', { n: sum.succCount })}</p>` })
       }
       size = Math.ceil(part.length / 2)
     }
@@ -111,10 +111,15 @@ function review(copies, from, to, done) {
     resultTitle: n => t('{n} cloned', { n }),
     preview: async () => {
       const { items } = await request({ preview: true, tenant: to }, copies)
-      return { items: items.map(item => ({ ...item, loadContent: () => contentOf(item) })) }
+      const found = new Set(items.map(nameOf))
+      return {
+        items: items.map(item => ({ ...item, loadContent: () => contentOf(item) })),
+        missing: copies.filter(copy => !found.has(nameOf(copy))).map(copy => copy.source),
+      }
     },
-    write: async policy => {
-      const result = await request({ policy, tenant: to }, copies)
+    write: async (policy, items) => {
+      const previewed = items?.map(item => ({ ...item, source: sources.get(nameOf(item)) }))
+      const result = await request({ policy, tenant: to }, previewed ?? copies)
       done()
       return result
     },

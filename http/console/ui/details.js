@@ -13,6 +13,10 @@ const details = () => [
   { param: 'schema', label: 'schema' },
 ]
 
+// ChangedDetails is the short form of DetailChanges. It takes the server's list of {name, old, new}.
+export const ChangedDetails = ({ list }) => html`<ul class="details">${list.map(change => html`
+  <li><span class="muted">${details().find(d => d.param === change.name)?.label ?? change.name}:</span> ${change.old || '–'} → ${change.new}</li>`)}</ul>`
+
 // DetailChanges lists the details that a publication with params changes. An omitted parameter changes nothing.
 export function DetailChanges({ config, params }) {
   const rows = details()

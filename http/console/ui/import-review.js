@@ -5,12 +5,13 @@ import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
 import { reported, staleError } from './api.js'
 import { Diff, formatOf } from './editor.js'
+import { ChangedDetails } from './details.js'
 import { getConfig } from './publish.js'
 import { describeSyntaxError, forces } from './syntax.js'
 import { translateMessage } from './server-texts.js'
 
 export const nameOf = config => `${config.group}/${config.dataId}`
-const differs = item => item.exists && !item.same
+const differs = item => item.exists && !item.same && !item.sameContent
 
 // In the order of the table: what needs attention comes first.
 const outcomes = {
@@ -23,7 +24,8 @@ const outcomes = {
 function configRow(item, skipped) {
   if (item.same) return { ...item, outcome: outcomes.unchanged }
   if (!skipped) return { ...item, outcome: item.exists ? outcomes.changed : outcomes.created }
-  const reason = item.exists ? t('exists with different content') : t('was created in the meantime')
+  // A user who may not read the existing config does not learn what differs.
+  const reason = item.sameContent ? t('exists with different details') : item.oldMd5 ? t('exists with different content') : t('already exists')
   return { ...item, outcome: outcomes.skipped, reason }
 }
 
@@ -36,8 +38,12 @@ function fileRow({ itemName, reason }) {
   return { file, outcome: outcomes.skipped, reason: why === 'is empty' ? t('is empty') : translateMessage(why) }
 }
 
-function rowsOf({ items, unrecognizedData = [] }, isSkipped) {
-  const rows = [...unrecognizedData.map(fileRow), ...items.map(item => configRow(item, isSkipped(item)))]
+const missingRow = source => ({ file: source.dataId, group: source.group, outcome: outcomes.skipped, reason: t('was deleted in the meantime') })
+
+const isSkipped = (item, policy) => item.exists && policy !== 'OVERWRITE'
+
+function rowsOf({ items, unrecognizedData = [], missing = [] }, policy) {
+  const rows = [...unrecognizedData.map(fileRow), ...missing.map(missingRow), ...items.map(item => configRow(item, isSkipped(item, policy)))]
   return Object.values(outcomes).flatMap(outcome => rows.filter(row => row.outcome === outcome))
 }
 
@@ -75,6 +81,7 @@ function Outcomes({ rows, ns, done }) {
     done ? html`<a href=${link('config', { ns, group: row.group, name: row.dataId })}>${row.dataId}</a>` : row.dataId
   const result = row => html`
     <span><${Badge} kind=${row.outcome.kind}>${row.outcome.label}<//> ${row.reason}</span>
+    ${row.outcome === outcomes.changed && row.details && html`<${ChangedDetails} list=${row.details} />`}
     ${!done && differs(row) && row.loadContent && html`<${Compare} of=${row} ns=${ns} />`}
   `
   return html`
@@ -146,52 +153,52 @@ const confirmBlindly = ({ ns, title, action, resultTitle, write }) =>
     },
   })
 
-const effectsOf = plan =>
-  JSON.stringify(plan.items.map(item => [item.exists, item.same, item.hasGrayRelease, item.oldMd5, item.newMd5]))
-
 // reviewImport shows what would be written to the namespace ns, and writes it on confirmation.
-// preview() and write(policy) return the server's responses. An item of a preview has a diff if its
-// loadContent() returns the new content. actionAnyway replaces action if invalid content would be written.
-export async function reviewImport({ ns, title, action, actionAnyway, resultTitle, preview, write }) {
+// preview() and write(policy, items) return the server's responses. write sends the fingerprints of the previewed
+// items, so that the server writes exactly those or nothing. An item has a diff if its loadContent() returns the
+// new content. actionAnyway replaces action if invalid content would be written.
+export async function reviewImport(spec) {
+  const { ns, title, action, actionAnyway, resultTitle, preview, write, failed } = spec
   const plan = await preview().catch(error => {
     if (!error.message.includes('no preview while Java nodes')) throw error
   })
-  if (!plan) return confirmBlindly({ ns, title, action, resultTitle, write })
-  const skippedBy = policy => item => item.exists && policy !== 'OVERWRITE'
-  const writesNothing = policy => plan.items.every(skippedBy(policy))
-  const writesInvalid = policy => plan.items.some(item => forces(item.syntaxError) && !skippedBy(policy)(item))
+  if (!plan) return confirmBlindly(spec)
+  const written = policy => plan.items.filter(item => !item.same && !isSkipped(item, policy))
+
+  async function writePlan(policy) {
+    // A node of 0.8.0 has no fingerprints, so only a second preview can reveal a change.
+    const isChecked = plan.items.every(item => item.fingerprint)
+    if (!isChecked && JSON.stringify(await preview()) !== JSON.stringify(plan)) throw staleError()
+    const { succCount } = await write(policy, plan.items)
+    const body = html`<${Outcomes} rows=${rowsOf(plan, policy)} ns=${ns} done />`
+    openDialog({ title: resultTitle(number(isChecked ? succCount : written(policy).length)), ns, wide: true, body })
+  }
+
   openDialog({
     title,
     ns,
     wide: true,
-    fields: plan.items.some(item => item.exists) ? [policyField] : [],
+    body: failed && html`<${StaleNote} written=${failed.written} />`,
+    fields: plan.items.some(item => item.exists) ? [{ ...policyField, value: failed?.policy }] : [],
     summary: ({ policy }) => {
-      const rows = rowsOf(plan, skippedBy(policy))
+      const rows = rowsOf(plan, policy)
       return html`
-        ${policy === 'OVERWRITE' && html`
-          <small>
-            ${t('Overwriting publishes immediately. It also replaces details such as the format, even if the content is unchanged.')}
-          </small>
-        `}
+        ${policy === 'OVERWRITE' && html`<small>${t('Overwriting publishes immediately.')}</small>`}
         <${SyntaxErrors} rows=${rows} />
         <${Outcomes} rows=${rows} ns=${ns} />
         <${GrayNote} rows=${rows} />
-        ${writesNothing(policy) && html`<p>${t('There is nothing to write.')}</p>`}
+        ${written(policy).length === 0 && html`<p>${t('There is nothing to write.')}</p>`}
       `
     },
-    action: ({ policy }) => !writesNothing(policy) && (writesInvalid(policy) ? actionAnyway : action),
-    run: async ({ policy = 'SKIP' }) => {
-      const before = await preview() // configs may have changed during the review
-      if (policy === 'OVERWRITE' && effectsOf(before) !== effectsOf(plan)) throw staleError()
-      const { succCount, skipData = [] } = await write(policy)
-      const skipped = new Set(skipData.map(nameOf))
-      const rows = rowsOf(before, item => skipped.has(nameOf(item)))
-      openDialog({
-        title: resultTitle(number(succCount)),
-        ns,
-        wide: true,
-        body: html`<${Outcomes} rows=${rows} ns=${ns} done />`,
-      })
-    },
+    action: ({ policy }) => written(policy).length > 0 && (written(policy).some(item => forces(item.syntaxError)) ? actionAnyway : action),
+    run: ({ policy = 'SKIP' }) => writePlan(policy).catch(error => {
+      if (!error.stale) throw error
+      return reviewImport({ ...spec, failed: { policy, written: error.written } })
+    }),
   })
 }
+
+// StaleNote explains a second preview. written counts the configs in the parts of a large clone that succeeded.
+const StaleNote = ({ written }) => html`<p class="note" role="alert">${written
+  ? t('Someone else changed a configuration after the preview. Only {n} were written, as previewed. Review the rest.', { n: number(written) })
+  : t('Someone else changed a configuration after the preview, so nothing was written. Review the new preview.')}</p>`
