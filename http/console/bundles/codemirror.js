@@ -1,5 +1,5 @@
 // The parts of CodeMirror that the console uses. make bundles bundles them into ui/vendor.
-export { Compartment, EditorState, Text, Transaction } from '@codemirror/state'
+export { Compartment, EditorState, Text } from '@codemirror/state'
 export { EditorView, drawSelection, highlightActiveLineGutter, highlightSpecialChars, keymap, lineNumbers } from '@codemirror/view'
 export { defaultKeymap, history, historyKeymap, indentWithTab } from '@codemirror/commands'
 export { HighlightStyle, StreamLanguage, bracketMatching, foldGutter, foldKeymap, indentOnInput, syntaxHighlighting } from '@codemirror/language'
