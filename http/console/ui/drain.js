@@ -33,23 +33,24 @@ export const drain = () => ({
   risk: t('last available instance'),
   button: t('Take offline'),
   danger: true,
-  // One that is registered as offline may be warming up. One that is drained can still get a deadline.
-  targets: (host, keep) => withAbsent(host).filter(i => i.enabled || (i.drained ? keep : !i.absent && !host.in1xMode)),
+  // One that is registered as offline may be warming up. One that is drained gets a new deadline, unless it is
+  // only covered by the drain of its host.
+  targets: (host, keep) => [
+    ...host.instances.filter(i => i.enabled || (i.drained ? keep && !i.newPort : !host.in1xMode)),
+    ...(host.absent ?? []).filter(i => i.drained && keep && !i.newPort),
+  ],
   risky: i => i.last,
   skips: i => i.last,
-  change: (i, { keep }) => send('PATCH', 'v1/ns/instance', { ...paramsOf(i), enabled: false, keepSeconds: keep || null }),
-  check: checkKeptOffline,
+  change: (i, { keep }) =>
+    send('PATCH', 'v1/ns/instance', { ...paramsOf(i), enabled: false, ...keep > 0 && { keepSeconds: keepSeconds(i, keep), wholeHost: true } }),
 })
 
-// An owner of 0.6.0 ignores the drain of an instance that is registered as offline and has another override.
-async function checkKeptOffline(ip, changed) {
-  const undrained = i => i.overridden && !i.drained
-  const suspects = new Set(changed.filter(i => i.registeredOffline && undrained(i)).map(id))
-  if (suspects.size === 0) return
-  const left = (await getHost(ip)).instances.filter(i => suspects.has(id(i)) && undrained(i))
-  if (left.length === 0) return
-  const message = t('These instances can still go online. Upgrade all nodes, or drain them again once they are online.')
-  throw errorWithList(message, left, drain())
+const hour = 3600, defaultKeep = 7 * 24 * hour, maxKeep = 365 * 24 * hour // seconds
+
+// keepSeconds returns how long to keep the drain of an instance. The default never shortens a drain.
+function keepSeconds({ keptUntil = 0 }, keep) {
+  const left = Math.ceil((keptUntil - Date.now()) / 1000)
+  return keep === defaultKeep ? Math.min(Math.max(keep, left), maxKeep) : keep
 }
 
 export const undrain = () => ({
@@ -67,15 +68,7 @@ export const undrain = () => ({
   change: (i, { force }) => (!i.drained || (force && i.registeredOffline) ? setEnabled(i, true) : endDrain(i)),
 })
 
-async function endDrain(i) {
-  try {
-    await removeOverride({ ...paramsOf(i), offlineOnly: true })
-  } catch (error) {
-    const olderNode = error instanceof UserError || error.status === 400 // it can only force an instance online
-    if (!olderNode || i.absent || i.registeredOffline) throw error
-    await setEnabled(i, true)
-  }
-}
+const endDrain = i => removeOverride({ ...paramsOf(i), offlineOnly: true })
 
 export const reset = () => ({
   title: what => t('Remove the overrides of {what}?', { what }),
@@ -92,7 +85,7 @@ export const reset = () => ({
 })
 
 // The checkbox counts only for the choice of namespace that it was ticked with.
-const choiceOf = ({ ns = '', consent, keep }) => ({ ns, keep, force: consent === `ns:${ns}` })
+const choiceOf = ({ ns = '', consent, keep }) => ({ ns, keep: Number(keep ?? 0), force: consent === `ns:${ns}` })
 
 function planOf(action, host, { ns, force, keep }) {
   const targets = action.targets(host, keep).filter(i => !ns || i.namespace === ns)
@@ -122,17 +115,17 @@ const List = ({ label, instances, action }) => html`<ul class="names drain" tabi
 const keepField = () => ({
   name: 'keep',
   label: t('If the instances stop, keep them offline for'),
-  value: '',
-  options: [
-    { value: '', label: t('60 s (default)') },
-    ...[[1, t('1 hour')], [4, t('4 hours')], [24, t('1 day')], [168, t('7 days')]].map(([hours, label]) => ({ value: String(hours * 3600), label })),
-  ],
+  value: String(defaultKeep),
+  options: [[60, t('1 minute')], [hour, t('1 hour')], [4 * hour, t('4 hours')], [24 * hour, t('1 day')], [defaultKeep, t('7 days (default)')]]
+    .map(([seconds, label]) => ({ value: String(seconds), label })),
 })
 
 function keepNote(host, { keep }) {
-  if (keep) return t('For that long from now, whatever registers at these addresses is offline too.')
-  const limit = t('An instance that is stopped for over 60 s (by default) comes back online.')
-  return host.canKeep ? limit : `${limit} ${t('A drain can last longer once all nodes are upgraded.')}`
+  if (!keep) return t('An instance that is stopped for over 60 s (by default) comes back online.')
+  const covered = host.coversNewPorts
+    ? t('For that long from now, whatever this host registers in these services is offline too, on any port.')
+    : t('For that long from now, whatever registers at these addresses is offline too.')
+  return `${covered} ${t('If nobody will bring the host online, choose 1 minute: a new instance may reuse its address.')}`
 }
 
 function Plan({ action, host, choice }) {
@@ -168,12 +161,8 @@ async function apply(action, instances, choice) {
     n: number(left.length),
     all: number(instances.length),
   })
-  throw errorWithList(message, left, action)
-}
-
-function errorWithList(message, instances, action) {
-  const details = html`<${List} label=${message} instances=${instances} action=${action} />`
-  return Object.assign(new UserError(message), { details })
+  const details = html`<${List} label=${message} instances=${left} action=${action} />`
+  throw Object.assign(new UserError(message), { details })
 }
 
 // reviewHost lists the instances of a host that an action would change, and changes them on confirmation.
@@ -202,9 +191,7 @@ export async function reviewHost(ip, action) {
       if ((choice.keep && !host.canKeep) || !candidates(host, choice).every(i => reviewed.has(state(i)))) {
         throw new UserError(t('This list is out of date. Cancel, and review it again.'))
       }
-      const { changing } = planOf(action, host, choice)
-      await apply(action, changing, choice)
-      await action.check?.(ip, changing)
+      await apply(action, planOf(action, host, choice).changing, choice)
     },
   })
 }

@@ -77,7 +77,7 @@ export const KeptDrains = ({ list, text }) => html`<div class="note"><p>${text}<
 const skipReasons = () => ({
   'type-none': t('The health check of its cluster is NONE.'),
   'switched-off': t('Health checks are switched off.'),
-  'server-host': t('It is on the server host. To check it, set nactor.check.this-host=true.'),
+  'server-host': t('It has a loopback address. To check it, set nactor.check.this-host=true.'),
   'forbidden-address': t('Link-local, multicast and cloud metadata addresses are never checked.'),
 })
 

@@ -15,6 +15,7 @@ export function Override({ of: i }) {
   const item = (set, value) => html`<li>${set} <small>${t('(registered: {value})', { value })}</small></li>`
   return html`<ul class="override">
     ${'enabled' in override && item(state(override.enabled), state(registered.enabled))}
+    ${i.newPort && html`<li>${t('its host is drained')}</li>`}
     ${i.keptUntil && html`<li>${keptUntil(i)}</li>`}
     ${'weight' in override && item(`${t('Weight')} ${override.weight}`, registered.weight)}
     ${Object.entries(override.metadata).map(([k, v]) => item(`${k}=${v}`, registered.metadata[k] ?? '–'))}</ul>`

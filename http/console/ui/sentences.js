@@ -20,7 +20,8 @@ function resource({ namespace, group, service, dataId }) {
 // Each function returns one sentence or several. v has the parts that many of them share.
 const happenings = {
   __proto__: null,
-  'instance.registered': (e, v) => [t('Instance {instance} of {what} was registered.', v)],
+  'instance.registered': (e, v) => [t('Instance {instance} of {what} was registered.', v),
+    e.drained && t('A drain keeps it offline until its host is brought online.')],
   'instance.changed': (e, v) => [t('Instance {instance} of {what} was changed.', v),
     e.changed?.includes('weight') && t('Its weight went from {before} to {after}.', { before: e.previousWeight, after: e.weight }),
     e.changed?.includes('metadata') && t('It has new metadata.')],
