@@ -151,6 +151,12 @@ func (p *page) waitForNoDialog() {
 	p.waitUntil("the dialog is closed", "!document.querySelector('dialog')")
 }
 
+// waitForOneDialog waits until a dialog that has opened the next one is closed.
+func (p *page) waitForOneDialog() {
+	p.t.Helper()
+	p.waitUntil("the first dialog is closed", "document.querySelectorAll('dialog').length === 1")
+}
+
 // choose selects an option in the dropdown with the given label.
 func (p *page) choose(label, value string) {
 	p.t.Helper()
@@ -220,6 +226,15 @@ func (p *page) setEditor(text string) {
 		editor.dispatchEvent(new ClipboardEvent('paste', { clipboardData }))
 		return true
 	})`)
+}
+
+// undo presses Ctrl+Z in the editor, and returns its content afterward.
+func (p *page) undo() any {
+	p.t.Helper()
+	return p.eval(`(editor => {
+		editor.dispatchEvent(new KeyboardEvent('keydown', { key: 'z', [/Mac/.test(navigator.platform) ? 'metaKey' : 'ctrlKey']: true }))
+		return [...editor.children].map(line => line.textContent).join('\n')
+	})(` + inEditors(".cm-content") + `[0])`)
 }
 
 // insert types into the field that has the focus.

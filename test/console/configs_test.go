@@ -36,6 +36,9 @@ func TestConfigs(t *testing.T) {
 	}
 	p.click("Configurations")
 	p.click("Create configuration")
+	p.fill("Data ID", "my orders.yaml")
+	p.click("Continue")
+	p.waitUntil("the dialog rejects the name", "document.querySelector('dialog .error')?.innerText.includes('invalid dataId')")
 	p.fill("Data ID", "orders.yaml")
 	p.fill("Group", "SHOP")
 	p.click("Continue")
@@ -96,7 +99,7 @@ func TestConfigs(t *testing.T) {
 	p.click("Publish anyway")
 	p.waitUntil("there is a diff", inEditors(".cm-mergeView")+".length")
 	clientsRead("pool: 60")
-	p.waitUntil("the first dialog is closed", "document.querySelectorAll('dialog').length === 1")
+	p.waitForOneDialog()
 	p.click("Cancel")
 	p.click("Discard changes")
 
@@ -125,6 +128,7 @@ func TestConfigs(t *testing.T) {
 		p.click("Preview")
 	}
 	previewImport("window.archive")
+	p.choose("If a configuration already exists", "OVERWRITE")
 	p.waitForText("1 unchanged")
 	p.click("Close")
 
@@ -142,11 +146,11 @@ func TestConfigs(t *testing.T) {
 	clientsRead("pool: 70")
 	mustSend(t, s.Addr, "POST", ordersConfig+"&content=pool:+75")
 	p.click("Import")
-	p.waitForText("Someone else changed this configuration")
+	p.waitForText("so nothing was written")
+	p.waitForOneDialog()
 	clientsRead("pool: 75")
-	p.click("Cancel")
-	previewImport("window.archive")
-	p.choose("If a configuration already exists", "OVERWRITE")
+	p.eval("document.querySelector('dialog summary').click()")
+	p.waitForDiff("pool: 75", "pool: 60")
 	p.click("Import")
 	p.waitForText("1 imported")
 	p.waitForText("1 changed")
@@ -180,6 +184,7 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 	p.waitForText("These configurations have a gray release.")
 	p.eval("document.querySelector('dialog summary').click()")
 	p.waitForDiff("b: 0", "b: 1")
+	p.waitForText("Tags: – → red")
 	p.checkFits("clone")
 	p.click("Clone")
 	p.waitForText("2 cloned")
@@ -207,11 +212,84 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 	p.eval(`document.querySelector('[aria-label="Target Data ID: c.yaml"]').value = 'd.yaml'`)
 	p.eval(`document.querySelector('[aria-label="Target group: c.yaml"]').value = 'BANK'`)
 	p.click("Preview")
+	p.waitForText("1 new")
+
+	// A source that changes after the preview is previewed again, also without a conflict in the target.
+	mustSend(t, s.Addr, "POST", "/v1/cs/configs?group=SHOP&type=yaml&dataId=c.yaml&content=c:+[")
 	p.click("Clone")
+	p.waitForText("so nothing was written")
+	p.waitForText("Invalid YAML")
+	p.click("Clone anyway")
 	p.waitForText("1 cloned")
-	if text := mustSend(t, s.Addr, "GET", "/v1/cs/configs?group=BANK&dataId=d.yaml"); text != "c: 1" {
+	if text := mustSend(t, s.Addr, "GET", "/v1/cs/configs?group=BANK&dataId=d.yaml"); text != "c: [" {
 		t.Errorf("the renamed copy is %q", text)
 	}
+	p.click("Close")
+
+	p.waitForText("Total: 2")
+	p.eval("document.querySelector('th input').click()")
+	p.click("Clone…")
+	mustSend(t, s.Addr, "DELETE", "/v1/cs/configs?group=SHOP&dataId=c.yaml")
+	p.choose("Target namespace", "prod")
+	p.click("Preview")
+	p.click("Clone anyway")
+	p.waitForText("1 cloned")
+	p.waitForText("skipped was deleted in the meantime")
+}
+
+// A publication says which gray release or newer version it ends, and reports no conflict that is none.
+func TestGrayConflicts(t *testing.T) {
+	t.Parallel()
+	b := startBrowser(t)
+	s := proctest.Start(t, t.TempDir())
+	p := b.open(s.Addr, "#/config?group=SHOP&name=orders.yaml")
+	reviewBeta := func(content, ips string) {
+		t.Helper()
+		p.setEditor(content)
+		p.click("Publish…")
+		p.choose("Method", "gray")
+		p.fill("Beta release IPs", ips)
+	}
+	reviewBeta("pool: 1", "127.0.0.999，测试机 ::1")
+	p.click("Publish")
+	p.waitForText("These are not IP addresses: 127.0.0.999, 测试机\n")
+	p.fill("Beta release IPs", "127.0.0.5")
+	p.click("Publish")
+	p.waitForNoDialog()
+	p.waitForText("only published as a gray release")
+	p.eval("document.querySelector('button.search').click()")
+	p.waitUntil("the search has the focus", "document.activeElement.closest('dialog')")
+	p.insert("orders")
+	p.waitForText("Results: 1")
+	p.press("Escape")
+	p.click("Configurations")
+	p.fill("Data ID", " orders ")
+	p.click("orders.yaml")
+
+	reviewBeta("pool: 2", "127.0.0.6")
+	p.waitForText("revert to the regular content: 127.0.0.5")
+	p.checkFits("second-beta")
+	p.click("Publish")
+	p.waitForDiff("pool: 1", "pool: 2")
+	p.click("Overwrite")
+	p.waitForNoDialog()
+
+	p.click("Edit")
+	publishAs(t, s.Addr, "eve", "pool: 99")
+	p.click("Publish…")
+	p.choose("Method", "all")
+	p.waitForText("eve published another version")
+	p.click("Overwrite")
+	p.waitForDiff("pool: 99", "pool: 2")
+	p.waitForOneDialog()
+	p.waitForText("eve published another version")
+	p.click("Cancel")
+	awaitContent(t, s.Addr, "pool: 99")
+
+	mustSend(t, s.Addr, "DELETE", ordersConfig+"&beta=true")
+	p.click("Publish…")
+	p.waitForText("This gray release has ended in the meantime.")
+	p.waitForNoText("published another version")
 }
 
 // All pages of a filter are cloned, although they are too large for one request.

@@ -27,9 +27,9 @@ func TestServices(t *testing.T) {
 	mustSend(t, s.Addr, "POST", "/v1/ns/instance?serviceName=orders&ip=127.0.0.5&port=8080&ephemeral=false&metadata=zone=<b>a</b>")
 	mustSend(t, s.Addr, "POST", "/v1/ns/instance?serviceName=payments&ip=127.0.0.6&port=8080&ephemeral=false")
 	p.waitForText("payments") // without a reload
-	p.fill("Name", "ord")
+	p.fill("Name", " ord")
 	p.waitUntil("the search narrows the list", "!document.body.innerText.includes('payments')")
-	if at := p.eval("location.hash"); at != "#/services?q=ord" {
+	if at := p.eval("location.hash"); at != "#/services?q=+ord" {
 		t.Errorf("the URL of the search is %v", at)
 	}
 	p.click("orders")
@@ -40,6 +40,9 @@ func TestServices(t *testing.T) {
 	p.fill("Metadata", `{"zone": 1}`)
 	p.click("Save")
 	p.waitForText("with string values")
+	p.fill("Metadata", `{}`)
+	p.click("Save")
+	p.waitForText("cannot be deleted here: zone.")
 	p.fill("Metadata", `{"zone": "b"}`)
 	mustSend(t, s.Addr, "PATCH", "/v1/ns/instance?serviceName=orders&ip=127.0.0.5&port=8080&weight=7")
 	p.click("Save")
@@ -60,6 +63,33 @@ func TestServices(t *testing.T) {
 	proctest.Eventually(t, proctest.Timeout, "a subscriber is pushed an empty list", func() bool { return strings.Contains(pushed(), `"hosts":[]`) })
 	p.click("Bring online")
 	proctest.Eventually(t, proctest.Timeout, "a subscriber is pushed the instance again", func() bool { return strings.Contains(pushed(), "127.0.0.5") })
+
+	p.click("Edit")
+	p.eval(`window.realFetch = fetch, window.fetch = (url, options) =>
+		options.method === 'PATCH' ? Promise.reject(new Error()) : realFetch(url, options), true`)
+	p.click("Save")
+	p.waitForText("may or may not have been executed")
+	p.waitForNoText("retries automatically")
+	mustSend(t, s.Addr, "DELETE", "/v1/ns/instance?serviceName=orders&ip=127.0.0.5&port=8080&ephemeral=false")
+	p.click("Save")
+	p.waitForText("This no longer exists")
+	p.click("Cancel")
+
+	p.click("Services")
+	p.click("Create service")
+	p.fill("Name", "x@@y")
+	p.click("Create")
+	p.waitForText("may contain @@")
+	p.click("Cancel")
+
+	p.click("Switches")
+	p.waitUntil("the dialog of the status override opens", "[...document.querySelectorAll('td button')].at(-1)?.click() ?? document.querySelector('dialog')")
+	p.choose("Value", "DOWN")
+	p.click("Save anyway")
+	p.click("Overview")
+	p.waitForText("The server status is overridden to DOWN")
+	p.click("Nodes")
+	p.waitUntil("the node is shown as DOWN", "document.querySelector('td .badge.bad')?.innerText === 'DOWN'")
 }
 
 // With authentication on, the first administrator is created with the server's setup code, logs in,
@@ -110,11 +140,16 @@ func TestAdministration(t *testing.T) {
 	login("nacos", "correct horse")
 	p.click("Create namespace")
 	p.fill("Name", "Testing")
+	for id, problem := range map[string]string{"public": "already exists", "prod.cn": "may contain only"} {
+		p.fill("Namespace ID", id)
+		p.click("Create")
+		p.waitForText(problem)
+	}
 	p.fill("Namespace ID", "test")
 	p.click("Create")
 	p.click("Users")
 	p.click("Create user")
-	p.fill("Username", "ann")
+	p.fill("Username", "ann ")
 	p.fill("Password", "battery staple")
 	p.choose("Namespace", "test")
 	p.checkFits("create-user")
@@ -162,6 +197,13 @@ func TestAdministration(t *testing.T) {
 	if text := p.eval("document.body.innerText").(string); strings.Contains(text, "Publish") {
 		t.Errorf("the page offers what ann may not do:\n%s", text)
 	}
+
+	p.click("Change password")
+	p.waitForText("New password for ann")
+	logIn(t, s.Addr, "nacos").send("DELETE", "/v1/auth/users?username=ann")
+	p.waitForText("Your session has expired.")
+	p.waitForNoDialog()
+	p.waitForNoText("No history yet.")
 }
 
 // disableHealthChecks keeps the server from probing persistent instances. Nothing listens at the

@@ -43,7 +43,7 @@ func TestDrainHost(t *testing.T) {
 	p.eval(`document.querySelector('.consent').click(), window.realFetch = fetch, window.fetch = (url, options) =>
 		String(options.body).includes('cart') ? Promise.reject(new Error()) : realFetch(url, options), true`)
 	p.click("Take offline")
-	p.waitUntil("cart is left", `/1 of 2[^]*cart/.test(document.querySelector('dialog .error')?.innerText)`)
+	p.waitUntil("cart is left", `/1 of 3[^]*cart/.test(document.querySelector('dialog .error')?.innerText)`)
 	p.checkFits("drain-partial")
 	p.eval("window.fetch = realFetch, true")
 	p.click("Take offline")
@@ -77,15 +77,6 @@ func TestDrainHost(t *testing.T) {
 	p.waitForText("Instances to skip: 1")
 	p.click("Remove overrides")
 	p.waitUntil("only stock has an override", `document.querySelector('main').innerText.match(/overridden/g).length === 1`)
-
-	admin.send("POST", instance+lasting+"&enabled=false", "prod", "search", "127.0.1.1")
-	admin.send("PATCH", instance+"&weight=7", "prod", "search", "127.0.1.1")
-	p.eval(`window.fetch = (url, options) => // an owner of 0.6.0 sees no change
-		options.method === 'PATCH' ? Promise.resolve(new Response('ok')) : realFetch(url, options), true`)
-	p.click("Drain host…")
-	p.waitForText("Instances to take offline: 1")
-	p.click("Take offline")
-	p.waitUntil("search is left", `/can still go online[^]*search/.test(document.querySelector('dialog .error')?.innerText)`)
 }
 
 func TestOverrideIsShownAndRemoved(t *testing.T) {
@@ -94,7 +85,7 @@ func TestOverrideIsShownAndRemoved(t *testing.T) {
 	s := proctest.Start(t, t.TempDir(), withAuth...)
 	admin := logIn(t, s.Addr, "nacos")
 	const instance = "/v1/ns/instance?port=80&serviceName=cart&ip=127.0.1.1"
-	admin.send("POST", instance+"&metadata=zone=a,preserved.heart.beat.timeout=3600000,preserved.ip.delete.timeout=3600000")
+	admin.send("POST", instance+"&ephemeral=false&metadata=zone=a,preserved.heart.beat.timeout=3600000,preserved.ip.delete.timeout=3600000")
 	p := b.open(s.Addr, "#/service?name=cart&group=DEFAULT_GROUP")
 	p.logIn("nacos")
 	p.waitForText("127.0.1.1:80")
@@ -124,17 +115,42 @@ func TestKeptDrain(t *testing.T) {
 	mustSend(t, s.Addr, "POST", instance+lasting, "127.0.1.2")
 	p := b.open(s.Addr, "#/client?name=127.0.1.1")
 	p.click("Drain host…")
-	p.waitForText("stopped for over 60 s")
-	p.choose("If the instances stop, keep them offline for", "3600")
-	p.waitForNoText("stopped for over 60 s")
+	p.waitForText("on any port")
 	p.click("Take offline")
 	p.waitForText("drain kept until")
+	keptForDays := func(want float64) {
+		t.Helper()
+		p.waitForNoDialog()
+		got := p.eval(`fetch('v1/ns/catalog/host?address=127.0.1.1').then(r => r.json())
+			.then(({ data }) => Math.round((data.instances[0].keptUntil - Date.now()) / 86400_000))`)
+		if got != want {
+			t.Errorf("the drain is kept for %v days, want %v", got, want)
+		}
+	}
+	keptForDays(7)
+	mustSend(t, s.Addr, "PATCH", instance+"&enabled=false&keepSeconds=%d", "127.0.1.1", 30*86400)
+	p.click("Drain host…")
+	p.click("Take offline")
+	keptForDays(30)
+	p.click("Drain host…")
+	p.choose("If the instances stop, keep them offline for", "86400")
+	p.click("Take offline")
+	keptForDays(1)
+
 	mustSend(t, s.Addr, "DELETE", instance, "127.0.1.1")
+	mustSend(t, s.Addr, "POST", "/v1/ns/instance?port=81&serviceName=cart&ip=127.0.1.1"+lasting)
 	p.click("cart")
 	p.waitForText("These drained instances are not running.")
+	p.waitForText("A drain keeps it offline")
+	p.waitForText("its host is drained")
 	p.checkFits("drain-kept")
+	p.click("Delete service")
+	p.waitForText("This ends the drains of these instances.")
+	p.click("Cancel")
 	p.click("127.0.1.1:80")
 	p.click("Bring host online…")
 	p.click("Bring online")
-	p.waitForText("No instances that you have permission to view.")
+	p.waitForNoDialog()
+	p.waitForNoText("not running")
+	p.waitForNoText("Bring host online…")
 }

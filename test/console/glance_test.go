@@ -52,7 +52,7 @@ func TestAtAGlance(t *testing.T) {
 
 	p.click("Services")
 	p.click("carts")
-	p.waitForText("It is on the server host.")
+	p.waitForText("It has a loopback address.")
 	p.waitForText("1 not checked")
 	p.checkFits("server-host")
 }

@@ -156,6 +156,26 @@ func TestEditor(t *testing.T) {
 	p.click("Cancel")
 	p.click("Discard changes")
 	p.waitUntil("the draft is gone", "sessionStorage.length === 0")
+
+	// The editor has the published version as soon as the dialog closes, however slowly the page loads.
+	p.setEditor("pool: 30")
+	p.click("Publish…")
+	p.eval(`window.realFetch = fetch, window.fetch = async (url, options) => {
+		if (url.includes('server/state')) await new Promise(resolve => setTimeout(resolve, 300))
+		return realFetch(url, options)
+	}, true`)
+	p.waitForText("Method")
+	p.eval("document.querySelector('dialog form').requestSubmit()")
+	p.setEditor("pool: 45")
+	p.click("Publish…")
+	p.waitForDiff("pool: 30", "pool: 45")
+	p.waitForNoText("published another version")
+	p.click("Cancel")
+	p.click("Discard changes")
+	p.waitForNoText("unpublished changes")
+	if got := p.undo(); got != "pool: 30" {
+		t.Errorf("undo after Discard results in %q", got)
+	}
 }
 
 // An unhealthy instance shows its last check, also on a node that does not own the service.
@@ -206,6 +226,8 @@ func TestGrayHistory(t *testing.T) {
 
 	p.click("Roll back…")
 	p.waitForDiff("two", "one")
+	p.waitUntil("the details that change are listed", `/late\s+–[^]*second-description\s+first-description/.test(document.querySelector('dialog table')?.innerText)`)
+	p.checkFits("rollback-details")
 	p.click("Roll back")
 	p.waitForText("first-description")
 	if got := mustSend(t, s.Addr, "GET", ordersConfig+"&show=all"); !strings.Contains(got, `"configTags":null`) {

@@ -33,8 +33,16 @@ func TestPageSizeAndJump(t *testing.T) {
 	p.choose("Per page", "10")
 	rowsAre(p, "10", "c00")
 	p.eval("location.hash = '#/configs?page=99&size=-1', true") // an outdated bookmark
-	p.click("Previous")
 	rowsAre(p, "5", "c60")
+	p.waitForText("Page 4 of 4")
+	p.eval("location.hash = '#/configs?page=abc', true")
+	p.waitForText("Page 1 of 4")
+	rowsAre(p, "20", "c00")
+	p.setViewport(viewports["phone"][0], viewports["phone"][1], false)
+	p.fill("Go to page", "2") // scrolls to the bottom
+	p.click("Go")
+	rowsAre(p, "20", "c20")
+	p.waitUntil("the first row is in view", "document.querySelector('tbody tr').getBoundingClientRect().top >= 0")
 
 	for i := range 11 {
 		mustSend(t, s.Addr, "POST", "/v1/console/namespaces?customNamespaceId=n%02d&namespaceName=n%02[1]d", i)

@@ -97,6 +97,12 @@ func TestTimeline(t *testing.T) {
 	p.click("Close")
 	p.waitForNoDialog()
 
+	p.fill("IP", "127.0.0.5:8080")
+	p.waitForNoText("orders.yaml")
+	p.waitForText("<b>orders was removed")
+	p.fill("IP", "127.0.")
+	p.waitForText("orders.yaml")
+
 	p.fill("Around", p.eval("new Date(Date.now() - 3600_000).toTimeString().slice(0, 5)").(string))
 	p.press("Enter")
 	p.waitForText("No events that you may read match.")

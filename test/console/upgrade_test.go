@@ -42,7 +42,11 @@ func TestUpgrade(t *testing.T) {
 	p.waitForText("This node is not responding")
 	p.waitUntil("no stale advice is left", "!document.querySelector('.next-step, .node.next')")
 	nodes[0] = nodes[0].RestartAs(specs[0].Args...)
-	replace(1, specs[1].Args)
+	p.waitForText("1 of 3 nodes")
+	nodes[1].Stop(proctest.Timeout)
+	p.waitForText("Start " + specs[1].Addr + " without nactor.as-version")
+	p.checkFits("upgrade-stopped")
+	nodes[1] = nodes[1].RestartAs(specs[1].Args...)
 	replace(2, specs[2].Args)
 	p.waitForText("3 of 3 nodes")
 	p.reload() // the last step stays open for someone who has not seen the others
@@ -57,7 +61,13 @@ func TestUpgrade(t *testing.T) {
 	p.waitForText("will be discarded")
 	p.waitUntil("the write is discarded", "!document.body.innerText.includes('127.0.0.6')")
 
-	replace(1, old(specs[1]))
+	nodes[1].Kill()
+	p.eval("location.hash = '#/actor?name=cluster'")
+	p.waitUntil("the dead node has no vote", "[...document.querySelectorAll('tbody tr')].some(row => row.querySelector('.bad') && row.innerText.includes('no vote'))")
+	p.click("Upgrade")
+	p.waitForText("If you have stopped it to roll back")
+	p.checkFits("upgrade-rolling-back")
+	nodes[1] = nodes[1].RestartAs(old(specs[1])...)
 	p.waitForText("Next: replace " + specs[1].Addr)
 	p.waitUntil("two nodes look finished, and the third is next",
 		"document.querySelectorAll('.vote.waiting + .node.ok').length === 2 && document.querySelector('.node.next')?.innerText.includes('1.4.2')")

@@ -26,6 +26,7 @@ type Client struct {
 	cancel context.CancelFunc
 	onPush func(serviceInfo []byte)
 	ended  chan struct{} // nil until the stream is set up
+	reset  atomic.Bool
 }
 
 // bufferSize is the size of each connection's buffers. SDKs use more, which here would only cost
@@ -105,6 +106,9 @@ func (c *Client) read() {
 		if json.Unmarshal(in.GetBody().GetValue(), &push) != nil || push.RequestID == "" {
 			continue
 		}
+		if in.GetMetadata().GetType() == "ConnectResetRequest" {
+			c.reset.Store(true)
+		}
 		kind := "ClientDetectionResponse"
 		if push.ServiceInfo != nil {
 			kind = "NotifySubscriberResponse"
@@ -153,6 +157,9 @@ func (c *Client) Publish(ctx context.Context, dataID, content string) error {
 
 // Ended returns a channel that is closed when the connection is.
 func (c *Client) Ended() <-chan struct{} { return c.ended }
+
+// AskedToMove reports whether the server has asked the client to reconnect elsewhere.
+func (c *Client) AskedToMove() bool { return c.reset.Load() }
 
 // CheckHealth sends a HealthCheckRequest, which keeps the connection alive.
 func (c *Client) CheckHealth(ctx context.Context) error {
