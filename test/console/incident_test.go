@@ -228,7 +228,11 @@ func TestGrayHistory(t *testing.T) {
 	p.waitForDiff("two", "one")
 	p.waitUntil("the details that change are listed", `/late\s+–[^]*second-description\s+first-description/.test(document.querySelector('dialog table')?.innerText)`)
 	p.checkFits("rollback-details")
+	mustSend(t, s.Addr, "POST", ordersConfig+"&content=two&desc=third-description")
 	p.click("Roll back")
+	p.waitUntil("the new detail is reviewed first", "document.querySelector('dialog table')?.innerText.includes('third-description')")
+	p.click("Roll back")
+	p.waitForNoDialog()
 	p.waitForText("first-description")
 	if got := mustSend(t, s.Addr, "GET", ordersConfig+"&show=all"); !strings.Contains(got, `"configTags":null`) {
 		t.Errorf("the tags were not restored: %s", got)

@@ -79,10 +79,16 @@ async function load() {
   if (controller !== loading) return
   const { pollInterval = defaultInterval } = pageAt(page)
   const delay = failure && pollInterval === Infinity ? defaultInterval : pollInterval
-  if (!document.hidden && delay < Infinity) timer = setTimeout(load, delay)
+  if (!document.hidden) timer = delay < Infinity ? setTimeout(load, delay) : setInterval(checkSession, defaultInterval)
   rendered = { page, query, data, failure }
   renderPage()
   for (const shown of refreshes.splice(0)) shown()
+}
+
+// checkSession notices the end of the session on a page that is not polled.
+function checkSession() {
+  if (session()) loadAccess().catch(reported)
+  else if (needsLogin()) load()
 }
 
 const needsLogin = () => server?.auth_enabled === 'true' || server?.login_page_enabled === 'true'

@@ -143,10 +143,14 @@ function grayTargetOf({ betaIps, tag }) {
 // Only a gray release has a tag, which is empty for the beta release.
 const isGray = version => version?.tag !== undefined
 
-// affected returns the state of the gray releases that a publication to a target ends or overwrites. The MD5
-// that the server compares covers neither their clients nor a new rollout.
-const affected = (releases, to) =>
-  JSON.stringify(releases.filter(r => to ? r.tag === to.tag : r.rollout).map(r => r.rollout ?? r.betaIps))
+// changedSinceReview reports whether a publication would now end or overwrite something that the review did not
+// show. The MD5 that the server compares covers neither details, nor a gray release's clients, nor a new rollout.
+async function changedSinceReview({ key, attributes }, to, config, releases) {
+  const ended = list => JSON.stringify(list.filter(r => to ? r.tag === to.tag : r.rollout).map(r => r.rollout ?? r.betaIps))
+  if (ended(await getReleases(key)) !== ended(releases)) return true
+  const latest = attributes && await getConfig(key)
+  return Boolean(latest) && latest.md5 === config?.md5 && latest.modifyTime !== config.modifyTime
+}
 
 // reviewPublish shows what publishing changes, and publishes on confirmation. to is the target if that is a gray
 // release. base is the version that the user started from. If it is no longer current, the
@@ -154,7 +158,7 @@ const affected = (releases, to) =>
 // reviewed has the modification times of the config and its beta release. With it, any change since is an error.
 export async function reviewPublish(spec) {
   const { key, base, version, to, title, action, note, chooseTarget, done, reviewed } = spec
-  const { origin } = { origin: base, ...spec } // base changes if the dialog is shown again
+  const { origin = base ?? null } = spec // base changes if the dialog is shown again
   const [config, releases] = await Promise.all([getConfig(key), getReleases(key)])
   const releaseFor = tag => releases.find(r => r.tag === tag)
   const overwritten = to ? releaseFor(to.tag) : config
@@ -186,8 +190,8 @@ export async function reviewPublish(spec) {
     if (mode === 'steps') {
       return reviewRollout(key, '', { content: version.content, baseMd5: config.md5, force: forces(syntaxError) }, values, done)
     }
-    if (!reviewed && affected(await getReleases(key), gray) !== affected(releases, gray)) {
-      return reviewAgain({ note: t('The gray releases have changed in the meantime, so nothing was published. Review this again.') })
+    if (!reviewed && await changedSinceReview(spec, gray, config, releases)) {
+      return reviewAgain({ note: t('The configuration or its gray releases have changed in the meantime, so nothing was published. Review this again.') })
     }
     const headers = {
       ...ifUnchanged(target),

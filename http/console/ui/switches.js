@@ -37,7 +37,7 @@ const switches = () => [
   { entry: 'check', field: 'healthCheckEnabled', text: t('Health checks: remove instances that miss heartbeats or fail checks'), options: onOff() },
   { entry: 'healthCheckTimes', field: 'checkTimes', text: t('Consecutive check results needed to change the health of a persistent instance'), min: 1 },
   { entry: 'clientBeatInterval', text: t('Client heartbeat interval (ms)'), min: 1000, max: 10_000,
-    hint: t('At most 10000, because an instance turns unhealthy after 15 s without a heartbeat.') },
+    hint: t('From 1000 to 10000. With a longer interval, a failed instance would get traffic for longer.') },
   { entry: 'lightBeatEnabled', text: t('Lightweight heartbeats (without instance data)'), options: onOff() },
   { entry: 'defaultInstanceEphemeral', text: t('Instances are ephemeral by default'), options: onOff() },
   { entry: 'pushCacheMillis', field: 'defaultPushCacheMillis', text: t('Client polling interval (ms)'), min: 10_000 },
