@@ -82,13 +82,14 @@ func TestDrainHost(t *testing.T) {
 func TestOverrideIsShownAndRemoved(t *testing.T) {
 	t.Parallel()
 	b := startBrowser(t)
-	s := proctest.Start(t, t.TempDir(), withAuth...)
+	s := proctest.Start(t, t.TempDir(), append([]string{"--set", "nactor.check.this-host=false"}, withAuth...)...)
 	admin := logIn(t, s.Addr, "nacos")
 	const instance = "/v1/ns/instance?port=80&serviceName=cart&ip=127.0.1.1"
+	admin.send("POST", "/v1/ns/instance?port=20880&serviceName=cart&ip=127.168.100.200&clusterName=WEST&ephemeral=false") // the widest table
 	admin.send("POST", instance+"&ephemeral=false&metadata=zone=a,preserved.heart.beat.timeout=3600000,preserved.ip.delete.timeout=3600000")
 	p := b.open(s.Addr, "#/service?name=cart&group=DEFAULT_GROUP")
 	p.logIn("nacos")
-	p.waitForText("127.0.1.1:80")
+	p.waitForText("It has a loopback address.")
 	p.eval(`document.querySelector('td .actions button').click(), true`)
 	p.waitUntil("the dialog is open", `document.querySelector('dialog textarea')`)
 	p.eval(`document.querySelector('dialog textarea').value = '{"preserved.heart.beat.timeout": "3600000", "preserved.ip.delete.timeout": "3600000", "zone": "b"}', true`)

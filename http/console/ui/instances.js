@@ -26,14 +26,16 @@ export function Instances({ of: key, list, count, health, clusters, in1xMode }) 
   const failures = byId(health.unhealthyInstances),
     skipped = byId(health.uncheckedInstances)
   const columns = [
-    { head: t('Address'), cell: i => html`<${Client} ip=${i.ip}>${address(i)}<//>` },
+    {
+      head: t('Address'),
+      cell: i => html`<span><${Client} ip=${i.ip}>${address(i)}<//><br /><small>${i.ephemeral ? t('ephemeral') : t('persistent')}</small></span>`,
+    },
     {
       head: t('Status'),
       cell: i => html`<${Status} of=${i} failure=${failures.get(id(i))} skipped=${skipped.get(id(i))} />`,
     },
     clusters && { head: t('Cluster'), cell: i => i.clusterName },
     { head: t('Weight'), number: true, cell: i => i.weight },
-    { head: t('Type'), cell: i => (i.ephemeral ? t('ephemeral') : t('persistent')) },
     { head: t('Metadata'), cell: i => html`<${Metadata} of=${i.metadata} />` },
     list.some(i => i.override) && {
       head: t('Override'),
