@@ -6,9 +6,9 @@ import { translateMessage } from './server-texts.js'
 import { namespaceId, namespaceLabel } from './namespace.js'
 import { sentence } from './plan.js'
 import { Client } from './clients.js'
+import { hostOf } from './addresses.js'
 
 const code = text => html`<span class="code">${text}</span>`
-const hostOf = address => /^(?:\[(.*)\]|([^:]*)):\d+$/.exec(address)?.slice(1).join('') ?? address
 const client = address => html`<${Client} ip=${hostOf(address)}>${address}<//>`
 const clients = list => html`<span>${list.map((address, i) => [i > 0 && ', ', client(address)])}</span>`
 
@@ -20,7 +20,8 @@ function resource({ namespace, group, service, dataId }) {
 // Each function returns one sentence or several. v has the parts that many of them share.
 const happenings = {
   __proto__: null,
-  'instance.registered': (e, v) => [t('Instance {instance} of {what} was registered.', v)],
+  'instance.registered': (e, v) => [t('Instance {instance} of {what} was registered.', v),
+    e.drained && t('A drain keeps it offline until its host is brought online.')],
   'instance.changed': (e, v) => [t('Instance {instance} of {what} was changed.', v),
     e.changed?.includes('weight') && t('Its weight went from {before} to {after}.', { before: e.previousWeight, after: e.weight }),
     e.changed?.includes('metadata') && t('It has new metadata.')],
