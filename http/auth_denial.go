@@ -32,7 +32,7 @@ func (r *request) explainDenial(err error) string {
 	caution := ""
 	switch {
 	case !r.s.cfg.Access.Trusts(r.remoteIP()):
-		caution = ". That trusts all who share the address, as behind NAT. Keep the other entries of the list, by default 127.0.0.1,::1"
+		caution = ". That trusts all who share an address of the list, as behind NAT or a proxy. Keep its other entries, by default 127.0.0.1,::1"
 		steps = append(steps, r.remoteIP().String()+" to nactor.auth.trusted-networks")
 	case !r.s.cfg.TrustAllUsers && !r.fromServerUser():
 		return text + " On this machine, only root and the server's user need no login: use sudo. To trust all its users, " +

@@ -134,6 +134,7 @@ func (t *Carryover) findLost(lasting []string) {
 	for _, name := range slices.Concat(scriptVariables, assignedByScript(t.java.home)) {
 		delete(restarted.env, name)
 	}
+	restarted.keepLoginsOn()
 	for _, key := range carriedKeys() {
 		if !t.properties().agrees(&unchanged, key) && !t.properties().agrees(&restarted, key) {
 			_, from := t.java.lookup(key)

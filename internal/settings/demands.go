@@ -20,8 +20,8 @@ type demand struct {
 }
 
 // checkDemands records an error for each protection that Nacos would provide in this home, and c does not.
-func (r *reader) checkDemands(c *Config, pending []Change) {
-	java := r.p.asNacos(c.Mode, pending)
+func (r *reader) checkDemands(c *Config) {
+	java := r.p.asNacos(c.Mode)
 	flags := r.p.definiteFlags()
 	isGiven := func(value string) bool { return value != "" }
 	needsCertificate := func(value string) bool { return strings.EqualFold(value, "need") }
@@ -55,7 +55,7 @@ func (r *reader) checkDemands(c *Config, pending []Change) {
 func isFalse(value string) bool { return value != "" && !isTrue(value) }
 
 // asNacos returns the sources of a Nacos that is started in this home, with these variables.
-func (p *Properties) asNacos(mode Mode, pending []Change) *javaSettings {
+func (p *Properties) asNacos(mode Mode) *javaSettings {
 	args := slices.Concat([]string{"java"}, splitOptions(p.env["JAVA_OPT"]), []string{"-jar", "nacos-server.jar"}, splitOptions(p.env["JAVA_OPT_EXT"]))
 	if mode == Standalone {
 		args = append(args, "--"+keyStandalone+"=true")
@@ -68,7 +68,7 @@ func (p *Properties) asNacos(mode Mode, pending []Change) *javaSettings {
 	for name, value := range p.env {
 		c.Env = append(c.Env, name+"="+value)
 	}
-	return readJava(p.home, c, func(text string) string { return ApplyChanges(text, pending) })
+	return readJava(p.home, c, func(text string) string { return ApplyChanges(text, p.pending) })
 }
 
 // javaVariables are passed to Java by the JVM itself, or by Nacos's scripts.
@@ -96,7 +96,7 @@ func (p *Properties) definiteFlags() (flags []source) {
 
 // demanded returns the value with which a source asks for a protection, and the source's name, which
 // is "" if none does. The file with the highest precedence decides among the files. A flag or a
-// variable can ask for a protection, but cannot cancel a file's demand.
+// variable can ask for a login, but cannot cancel a file's demand for it.
 func demanded(flags []source, java *javaSettings, d demand) (value, from string) {
 	for i, s := range slices.Concat(flags, java.sources) {
 		isFile := i >= len(flags) && !slices.Contains([]string{argumentSource, inlineSource, systemSource}, s.name)
@@ -104,7 +104,9 @@ func demanded(flags []source, java *javaSettings, d demand) (value, from string)
 		value, _, _ := java.expand(raw) // Nacos would not start with a broken reference
 		switch {
 		case !found:
-		case s.name == environmentSource: // this server reads the variables itself
+		case s.name == environmentSource && slices.Contains(loginSwitches, d.key):
+		case s.name == environmentSource, s.name == mainFile: // this server has read these itself
+			return "", ""
 		case s.name == DefaultSource: // the version of Nacos is only a guess
 		case d.asks(value):
 			return value, s.name

@@ -58,7 +58,7 @@ func load(o Options, why ignored) (*Config, error) {
 			"in place of Nacos 2.x, for one token lifetime", keyTokenSecret20, err)
 	}
 	c.HTTP, c.GRPC = r.httpTLS(), r.grpcTLS()
-	r.checkDemands(c, o.Changes)
+	r.checkDemands(c)
 	c.AsVersion = r.version(o.AsVersion)
 	c.LimitConfigs = r.boolOr(keyLimits, c.Storage == Embedded)
 	r.limits(c)
@@ -199,7 +199,7 @@ func loadProperties(home string, o Options) (*Properties, error) {
 	env := newEnvironment(environ(o))
 	p := &Properties{
 		home: home, file: normalizeDBKeys(withChanges(file, o.Changes)), fileName: mainFile, env: env, javaOptions: env.javaOptions(),
-		set: normalizeDBKeys(set), read: map[string]bool{}, emptyEnv: emptyVariables(environ(o)),
+		set: normalizeDBKeys(set), read: map[string]bool{}, emptyEnv: emptyVariables(environ(o)), pending: o.Changes,
 	}
 	p.keepLoginsOn()
 	return p, nil

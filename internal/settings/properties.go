@@ -25,6 +25,7 @@ type Properties struct {
 	env      environment
 	emptyEnv map[string]bool // the variables that are set to nothing, which env omits
 	set      map[string]string
+	pending  []Change // that file has, and the file on disk has yet to get
 
 	javaOptions map[string]string // see [Properties.Lookup]
 	keptOn      map[string]origin // see [Properties.keepLoginsOn]
@@ -189,7 +190,7 @@ func (p *Properties) blankVariable(key string) string {
 
 // protections are the settings that a variable must not unset by being empty, as after a failed lookup of a secret.
 var protections = []string{
-	keyAddress, keyClusterKey, keyAuth, keyAdminAuth, keyConsoleAuth, keyLDAPStartTLS,
+	keyAddress, keyClusterKey, keyAuth, keyAdminAuth, keyConsoleAuth, KeyManagementAuth, keyLDAPStartTLS,
 	keySSL, keySSLClientAuth, keySSLPlain, keyTLS, keyTLSMutual, keyTLSPlain,
 }
 

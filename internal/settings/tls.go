@@ -3,6 +3,7 @@ package settings
 import (
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"nactor/internal/tlsport"
@@ -41,7 +42,7 @@ func (r *reader) origin(keys ...string) string {
 func (r *reader) httpTLS() TLS {
 	clientAuth := strings.ToLower(r.string(keySSLClientAuth))
 	need := clientAuth != "none" && clientAuth != "want" // an invalid value must not open the port
-	hasCertificate := r.isSet(keySSLCert) || r.isSet(keySSLStore) || r.isSet(keySSLBundle)
+	hasCertificate := slices.ContainsFunc([]string{keySSLCert, keySSLKey, keySSLStore, keySSLBundle}, r.isSet)
 	if !r.boolOr(keySSL, hasCertificate || need) {
 		if need {
 			r.warn(keySSLClientAuth, "has no effect, because "+keySSL+" is false")
@@ -114,7 +115,7 @@ func (r *reader) httpFiles(clientAuth string) tlsport.Files {
 		KeyPassword: r.string(k.keyPassword),
 	}
 	if f.KeyStore == "" && (f.Cert == "" || f.Key == "") {
-		r.problem(r.firstSet(keySSLBundle, keySSL, keySSLCert, keySSLClientAuth),
+		r.problem(r.firstSet(keySSLBundle, keySSL, keySSLStore, keySSLCert, keySSLKey, keySSLClientAuth),
 			"needs certificates: set "+k.cert+" and "+k.key+", or "+k.store)
 	}
 	trust, password := r.file(r.either(k.trustCert, k.trustStore)), r.string(k.trustPassword)

@@ -25,7 +25,10 @@ func (p *Properties) UnappliedAuth() (out []Unapplied) {
 		return nil
 	}
 	now := *p
-	now.file, _ = readProperties(p.File(), p.fileName) // an invalid file turns nothing on
+	now.file = nil
+	if file, err := readProperties(p.File(), p.fileName); err == nil { // an invalid file turns nothing on
+		now.file = withChanges(file, p.pending)
+	}
 	now.keepLoginsOn()
 	sources := p.foreignSources()
 	for _, s := range []struct{ key, off string }{

@@ -66,3 +66,12 @@ func TestAuthTurnedOnAfterStartup(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+// Java ran without a login although its file asks for one, and a takeover is about to write that down.
+func TestPendingChangeIsNoLaterEdit(t *testing.T) {
+	off := Change{Key: keyAuth, Values: map[string]string{keyAuth: "false"}}
+	c := mustLoad(t, Options{Home: homeWithProperties(t, keyAuth+"=true"), Changes: []Change{off}})
+	if got := c.Raw.UnappliedAuth(); len(got) > 0 {
+		t.Errorf("got %q", got)
+	}
+}
