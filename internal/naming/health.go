@@ -22,9 +22,10 @@ func (i Instant) Since(earlier Instant) time.Duration { return time.Duration(i -
 // BeatClock tracks the start of an instance's heartbeat timeout. All copies of an instance on the
 // owner share one clock, which the owner reads when it checks health.
 type BeatClock struct {
-	lastBeat atomic.Int64 // last heartbeat that this owner received, or 0
-	reset    atomic.Int64 // when this owner took the instance over; no timeout starts earlier
-	credit   atomic.Int32 // timely heartbeats less overdue ones, from -1 to maxCredit
+	lastBeat  atomic.Int64 // last heartbeat that this owner received, or 0
+	reset     atomic.Int64 // when this owner took the instance over; no timeout starts earlier
+	credit    atomic.Int32 // timely heartbeats less overdue ones, from -1 to maxCredit
+	recurring atomic.Bool  // a timely heartbeat has followed the first
 }
 
 // For how many overdue heartbeats in a row a client is believed.
@@ -42,7 +43,8 @@ func (c *BeatClock) Receive(at Instant, timeout time.Duration) (queued bool) {
 	silence := at.Since(c.TimeoutStart())
 	overdue := silence >= max(timeout, DefaultBeatTimeout)
 	repeated := silence < minBeatInterval/2
-	if c.LastBeat() == 0 {
+	first := c.LastBeat() == 0
+	if first {
 		c.credit.Store(takeoverCredit)
 	}
 	c.RecordBeat(at)
@@ -52,6 +54,7 @@ func (c *BeatClock) Receive(at Instant, timeout time.Duration) (queued bool) {
 		return true
 	case !overdue && !repeated && credit < maxCredit:
 		c.credit.Store(credit + 1)
+		c.recurring.Store(!first)
 	}
 	return false
 }
@@ -72,8 +75,9 @@ func (c *BeatClock) ResetTimeout(now Instant) { c.reset.Store(int64(now)) }
 // LastBeat returns the time of the last heartbeat that this owner received, or 0 if there was none.
 func (c *BeatClock) LastBeat() Instant { return Instant(c.lastBeat.Load()) }
 
-// Regular reports whether the client is known to send heartbeats. A script may only register.
-func (c *BeatClock) Regular() bool { return c.credit.Load() >= regularCredit }
+// Regular reports whether the client is known to send heartbeats. A script may only register,
+// and the previous owner hands the time of that over like a heartbeat.
+func (c *BeatClock) Regular() bool { return c.recurring.Load() && c.credit.Load() >= regularCredit }
 
 // TimeoutStart returns the later of the last heartbeat and the last reset.
 func (c *BeatClock) TimeoutStart() Instant { return Instant(max(c.lastBeat.Load(), c.reset.Load())) }

@@ -143,3 +143,15 @@ func TestOverrideApply(t *testing.T) {
 		t.Errorf("the base was changed: %+v", base)
 	}
 }
+
+func TestHandedOverClockIsNotRegularYet(t *testing.T) {
+	var c BeatClock
+	c.Receive(Instant(time.Second), DefaultBeatTimeout)
+	if c.Regular() {
+		t.Error("regular after what may have been a registration")
+	}
+	c.Receive(Instant(6*time.Second), DefaultBeatTimeout)
+	if !c.Regular() {
+		t.Error("not regular after a timely heartbeat")
+	}
+}

@@ -41,3 +41,12 @@ func TestHeartbeatsDoNotOutdateAConfirmation(t *testing.T) {
 		}
 	}
 }
+
+func TestUnmarkedNewPortIsNotExpectedBesideItsPredecessor(t *testing.T) {
+	old, moved := adminapi.HostInstance{Port: 80, Drained: true, Absent: true, KeptUntil: 1}, adminapi.HostInstance{Port: 81, Drained: true}
+	e := expectation{}
+	e.addListed([]adminapi.HostInstance{moved, old}, true)
+	if ports := e[slotOf(old).service]; len(ports) != 1 {
+		t.Errorf("got the ports %v, want only 80", ports)
+	}
+}

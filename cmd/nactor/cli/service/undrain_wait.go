@@ -67,6 +67,9 @@ func (w *undrainWait) repeat(cmd *cobra.Command, timeout time.Duration) error {
 		if exit.Code(err) == exit.NotFound {
 			code = exit.NotFound
 		}
+		if !w.started {
+			err = fmt.Errorf("%w; nothing was changed: to end the drain anyway, pass --wait 0", err)
+		}
 		err = exit.With(code, fmt.Errorf("waited %s for %s to become available: %w", timeout, w.address, err))
 	}
 	return errors.Join(err, w.printJSON(cmd, w.host, w.steps))
