@@ -52,6 +52,7 @@ func TestSuccessMeansThatItHappened(t *testing.T) {
 		{saysFalse, "namespace delete dev", exit.Failure, "rejected the write"},
 		{sendsCode, "members remove 127.0.0.9:8848 --yes", exit.Failure, "no disk"},
 		{saysFalse, "instance offline cart 127.0.0.5 --force", exit.Failure, "rejected the write"},
+		{saysFalse, "config put a.go unknown_test.go", exit.Failure, "rejected the write"},
 		{addr, "bridge stop", exit.NotFound, "no bridge is running"},
 	} {
 		code, stdout, stderr := runCLI(strings.Fields(step.line + " --server " + step.server)...)

@@ -94,14 +94,12 @@ func (c *Client) Publish(ctx context.Context, k configs.Key, p ConfigWrite, cas 
 		values.Set("betaIps", ips)
 		sender = sender.WithHeader("betaIps", ips) // servers read it only as a header
 	}
-	_, err := sender.Form(ctx, http.MethodPost, configsPath, values)
-	return c.WithLoginHint(err)
+	return c.written(sender.Form(ctx, http.MethodPost, configsPath, values))
 }
 
 // DeleteConfig deletes a config. cas is as in [Client.Publish], but Nacos ignores it.
 func (c *Client) DeleteConfig(ctx context.Context, k configs.Key, cas string) error {
-	_, err := c.writer(ctx, cas).Send(ctx, http.MethodDelete, configsPath, params(k))
-	return c.WithLoginHint(err)
+	return c.written(c.writer(ctx, cas).Send(ctx, http.MethodDelete, configsPath, params(k)))
 }
 
 // writer returns a client that sends the condition of a write, and the cause in ctx.
@@ -146,6 +144,5 @@ func (c *Client) StopGrayRelease(ctx context.Context, k configs.Key, g GrayRelea
 	if g.Tag != "" {
 		values = params(k, "tag", g.Tag)
 	}
-	_, err := c.writer(ctx, g.MD5).Send(ctx, http.MethodDelete, configsPath, values)
-	return c.WithLoginHint(err)
+	return c.written(c.writer(ctx, g.MD5).Send(ctx, http.MethodDelete, configsPath, values))
 }
