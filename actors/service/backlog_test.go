@@ -52,3 +52,29 @@ func TestBacklogOfHeartbeats(t *testing.T) {
 		})
 	}
 }
+
+// A client sleeps for the interval that it was last given, also after the switch is lowered.
+func TestTimeoutsFollowTheIntervalSwitch(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, true)
+		setInterval := func(d time.Duration) {
+			rules := naming.DefaultRules()
+			rules.BeatInterval = d
+			r.SetRules(rules)
+		}
+		setInterval(time.Minute)
+		r.do(naming.Register{Instance: instance(0, true)})
+		for _, next := range []time.Duration{time.Minute, naming.DefaultBeatInterval} {
+			setInterval(next)
+			r.do(naming.Register{Instance: instance(1, true)}) // its timeout makes the grain check both
+			time.Sleep(time.Minute)
+			if !r.do(naming.Beat{Addr: instance(0, true).Addr()}).Known {
+				t.Fatalf("with the switch at %s, a punctual instance is removed", next)
+			}
+		}
+		time.Sleep(2 * time.Minute)
+		if n := r.listed(); n != 0 {
+			t.Errorf("%d dead instances are still listed", n)
+		}
+	})
+}

@@ -201,7 +201,7 @@ func switchCases() []switchCase {
 		{name: "enableStandalone", value: "false", fields: fields("enableStandalone", "false")},
 		{name: "distroServerExpiredMillis", value: "20000", fields: fields("distroServerExpiredMillis", "20000")},
 		{name: "autoChangeHealthCheckEnabled", value: "off", fields: fields("autoChangeHealthCheckEnabled", "false")},
-		{name: "healthCheckWhiteList", value: "a", fields: fields("healthCheckWhiteList", "[]")}, // not a known entry
+		{name: "checkTimes", value: "4", fields: fields("checkTimes", "4")}, // as the list names it
 	}
 }
 

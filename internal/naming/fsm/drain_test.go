@@ -100,3 +100,14 @@ func TestNewPortGetsItsOverrideFromATick(t *testing.T) {
 		t.Errorf("got the records %+v, want an offline override of the new port", e.Records)
 	}
 }
+
+func TestDrainIsNotKeptAfterADowngrade(t *testing.T) {
+	s, in := New(naming.V2, key), inst("1", true)
+	s.Step(at(0), naming.Register{Instance: in})
+	s.Step(at(0), naming.Patch{Addr: in.Addr(), Enabled: new(false), KeptUntil: 1})
+	for model, want := range map[naming.DataModel]int64{naming.V2: 1, naming.V1: 0} {
+		if got := s.View().As(model).KeptUntil(in.Addr(), time.UnixMilli(0)); got != want {
+			t.Errorf("v%d: kept until %d, want %d", model, got, want)
+		}
+	}
+}
