@@ -151,8 +151,12 @@ paths:
       - {$ref: '#/components/parameters/metadata'}
       - name: keepSeconds
         in: query
-        description: Nactor only, with `enabled=false`. Keeps the override for this long even if the instance goes. Rejected in 1.x mode, and while a member runs an older release.
+        description: Nactor only, with `enabled=false`. Keeps the override for this long even if the instance goes. Rejected in 1.x mode.
         schema: {type: integer, minimum: 1, maximum: 31536000}
+      - name: wholeHost
+        in: query
+        description: Nactor only, with `keepSeconds`. Also keeps the service's other instances at this IP offline, including later ones, until one of them is brought online.
+        schema: {type: boolean, default: false}
       responses:
         '200':
           description: Success.
@@ -3496,7 +3500,6 @@ paths:
                   token_valid: {type: string, enum: ['true', 'false'], description: 'With `checks`: whether the request has a valid token.'}
                   default_password: {type: string, enum: ['true', 'false', unknown], description: 'With `checks`: whether the user `nacos` has the default password.'}
                   default_token_key: {type: string, enum: ['true', 'false', unknown], description: 'With `checks`: whether the default token key of Nacos is accepted.'}
-                  only_v3_protected: {type: string, enum: ['true'], description: 'With `checks`: a part of the v3 API requires a login, but the console does not.'}
                   overloads:
                     type: array
                     description: 'With `checks`: the current overloads of this node. Omitted if there are none.'
@@ -3742,6 +3745,7 @@ paths:
                         changed: {type: array, items: {type: string, enum: [weight, metadata]}}
                         weight: {type: number}
                         previousWeight: {type: number}
+                        drained: {type: boolean, description: A drain keeps the new instance offline.}
                         md5: {type: string}
                         previousMd5: {type: string}
                         gray: {type: string, description: beta or tag/NAME.}
@@ -4118,6 +4122,7 @@ paths:
                       downNodes: {type: array, items: {type: string}, description: Nodes that are dead or behind a partition. Omitted if there are none.}
                       canKeep: {type: boolean, description: A drain can have `keepSeconds`.}
                       cannotKeep: {type: string, description: Why it cannot.}
+                      coversNewPorts: {type: boolean, description: All nodes honor `wholeHost`.}
                     required: [instances, in1xMode, filtered]
                     additionalProperties: false
                 required: [code, data]
@@ -9130,6 +9135,8 @@ components:
         overridden: {type: boolean, description: It has an override.}
         drained: {type: boolean, description: Its override keeps it offline.}
         keptUntil: {type: integer, description: The Unix time in ms until which its drain outlives it.}
+        wholeHost: {type: boolean, description: Its drain covers the host's other ports in the service.}
+        newPort: {type: boolean, description: Such a drain of another instance keeps it offline.}
         absent: {type: boolean, description: Only its override is left.}
         registeredOffline: {type: boolean, description: Its application has registered it as offline.}
         needsOverride: {type: boolean, description: It would be unavailable without its override.}
@@ -9167,6 +9174,7 @@ components:
         override: {$ref: '#/components/schemas/InstanceValues'}
         registered: {$ref: '#/components/schemas/InstanceValues'}
         keptUntil: {type: integer, description: The Unix time in ms until which its drain outlives it.}
+        newPort: {type: boolean, description: It is offline because its host was drained before it registered.}
         inferred: {type: array, items: {type: string}, description: 'The fields of `override` that were guessed when Nacos was replaced: `weight`, `enabled` or `metadata.KEY`.'}
       additionalProperties: false
     InstanceValues:
