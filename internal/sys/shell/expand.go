@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/tidwall/btree"
 	"mvdan.cc/sh/v3/expand"
 	"mvdan.cc/sh/v3/syntax"
 )
@@ -17,12 +18,8 @@ const unknown = "$(...)"
 
 const maxValueSize = 16 << 10 // a variable may double on each line
 
-// variable is the head of an immutable list, so that copies of a Shell can share it.
-type variable struct {
-	name  string
-	value expand.Variable
-	older *variable
-}
+// variables are shared by the copies of a Shell, and so are never changed. Copying a B-tree is cheap.
+type variables = btree.Map[string, *expand.Variable]
 
 func scalar(value string) expand.Variable {
 	return expand.Variable{Set: true, Kind: expand.String, Str: value[:min(len(value), maxValueSize)]}
@@ -33,7 +30,12 @@ func array(items []string) expand.Variable {
 }
 
 // Setenv sets a variable.
-func (sh *Shell) Setenv(name, value string) { sh.vars = &variable{name, scalar(value), sh.vars} }
+func (sh *Shell) Setenv(name, value string) { sh.set(name, scalar(value)) }
+
+func (sh *Shell) set(name string, value expand.Variable) {
+	sh.vars = cmp.Or(sh.vars, new(variables)).Copy()
+	sh.vars.Set(name, &value)
+}
 
 // assign applies assignments, and returns them.
 func (f *frame) assign(assigns []*syntax.Assign, exported bool) (all []Assignment) {
@@ -42,7 +44,7 @@ func (f *frame) assign(assigns []*syntax.Assign, exported bool) (all []Assignmen
 		if !isAssignment || f.isLeftOut() {
 			continue
 		}
-		f.vars = &variable{name, value, f.vars}
+		f.set(name, value)
 		all = append(all, Assignment{name, value.Str + strings.Join(value.List, " "), exported})
 	}
 	return all
@@ -75,9 +77,9 @@ func (f *frame) evaluate(a *syntax.Assign) (name string, value expand.Variable, 
 }
 
 func (f *frame) lookup(name string) (value expand.Variable, known bool) {
-	for v := f.vars; v != nil; v = v.older {
-		if v.name == name {
-			return v.value, true
+	if f.vars != nil {
+		if v, found := f.vars.Get(name); found {
+			return *v, true
 		}
 	}
 	position, err := strconv.Atoi(name)
@@ -121,7 +123,7 @@ func (e environment) Get(name string) expand.Variable {
 // Set implements ${NAME:=default}.
 func (e environment) Set(name string, value expand.Variable) error {
 	if !e.isLeftOut() {
-		e.vars = &variable{name, value, e.vars}
+		e.set(name, value)
 	}
 	return nil
 }

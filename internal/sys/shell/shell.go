@@ -22,7 +22,7 @@ type Shell struct {
 	// OnlyCertain makes Read leave out the commands and assignments that are not always reached.
 	OnlyCertain bool
 
-	vars *variable
+	vars *variables // nil if none is set
 }
 
 // Command is a simple command, an assignment, or both.

@@ -10,8 +10,9 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// maxSteps bounds a walk, because functions and eval can multiply the statements of a script.
-const maxSteps = 10_000
+// Functions and eval can multiply the statements of a script. After maxSteps statements, a walk
+// enters no function a second time, and no inner script.
+const maxSteps = 2_000
 
 // walker has what all frames of a script share.
 type walker struct {
@@ -81,7 +82,7 @@ const afterReturn = "return/"
 
 func (f *frame) statement(s *syntax.Stmt) {
 	f.steps++
-	if f.ended != "" || f.steps > maxSteps {
+	if f.ended != "" {
 		return
 	}
 	if s.Background {
@@ -194,7 +195,7 @@ func (f *frame) call(call *syntax.CallExpr, redirects []*syntax.Redirect) {
 	case len(c.Words) > 0 && f.functions[c.Words[0]] != nil:
 		f.emit(Command{Assigned: c.Assigned})
 		f.callFunction(f.functions[c.Words[0]], c.Words[1:])
-	case script != "":
+	case script != "" && f.steps < maxSteps:
 		f.emit(Command{Assigned: c.Assigned})
 		environment.via = slices.Concat(f.via, via)
 		stmts, _ := parse(script)
@@ -239,7 +240,7 @@ func innerScript(c Command) (via []string, script string) {
 }
 
 func (f *frame) callFunction(fn *function, args []string) {
-	if fn.active {
+	if fn.active || (fn.called && f.steps >= maxSteps) {
 		return
 	}
 	outer := *f
