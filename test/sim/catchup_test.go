@@ -18,7 +18,7 @@ func (w *world) loseAndAwaitLeader(name string) {
 	w.t.Helper()
 	w.lose(name)
 	for _, n := range w.serving() {
-		w.within(failoverLimit, n.name+" has a leader", func() bool { return records.Barrier(w.t.Context(), n.raft) == nil })
+		w.within(ownerLossLimit, n.name+" has a leader", func() bool { return records.Barrier(w.t.Context(), n.raft) == nil })
 	}
 }
 

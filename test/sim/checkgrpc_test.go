@@ -120,7 +120,7 @@ func (s *sighting) removalDue(r *request) time.Time {
 		}
 	}
 
-	orphanedAt := lostAt.Add(failoverLimit) // until its node's loss is noticed, it counts as connected
+	orphanedAt := lostAt.Add(ownerLossLimit) // until its node's loss is noticed, it counts as connected
 	if conn.detached {
 		orphanedAt = earliest(orphanedAt, s.faults.due(origin.name, n, conn.endedAt))
 	}

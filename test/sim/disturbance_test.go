@@ -13,7 +13,7 @@ import (
 const (
 	visibilityLimit = listcheck.Visible
 	relayLimit      = listcheck.Relay
-	failoverLimit   = listcheck.Failover
+	ownerLossLimit  = listcheck.Failover
 	mergeLimit      = listcheck.Merge
 	unreadyLimit    = 10 * time.Second // from the cut of its actor port until a node is unready
 )
@@ -171,7 +171,7 @@ func (ds disturbances) dueAfter(origin, n string, t, since time.Time) time.Time 
 		default:
 			for _, failover := range []time.Time{d.from, d.to} {
 				if !failover.Before(since) {
-					delay(failover, failover.Add(failoverLimit))
+					delay(failover, failover.Add(ownerLossLimit))
 				}
 			}
 		}
@@ -235,7 +235,7 @@ func (ds disturbances) lastChange() (last time.Time) {
 
 // settled reports whether the cluster has recovered from all faults.
 func (ds disturbances) settled(now time.Time) bool {
-	return now.Sub(ds.lastChange()) > failoverLimit && !ds.merging(now, linkCut, partitioned, paused, portCut, lossy, starved, overlapping)
+	return now.Sub(ds.lastChange()) > ownerLossLimit && !ds.merging(now, linkCut, partitioned, paused, portCut, lossy, starved, overlapping)
 }
 
 func latest(times ...time.Time) time.Time   { return slices.MaxFunc(times, time.Time.Compare) }

@@ -34,7 +34,7 @@ func (w *world) startZones() application {
 
 func (w *world) awaitNearLeader() {
 	w.t.Helper()
-	w.within(failoverLimit, "a near node leads", func() bool {
+	w.within(ownerLossLimit, "a near node leads", func() bool {
 		return slices.ContainsFunc(w.serving(), func(n *node) bool { return !n.flags.remote && n.raft.IsLeader() })
 	})
 }
