@@ -73,7 +73,7 @@ func TestRawRequests(t *testing.T) {
 		{"long query", "GET " + list + strings.Repeat("x", 513<<10) + " HTTP/1.1\r\n" + host + "\r\n", "431 request line and headers are larger than 524288 bytes"},
 		{"Expect, body too large", post("Content-Length: 3000000\r\nExpect: 100-continue\r\n", ""), "413 request body is larger than 2097152 bytes"},
 		{"Expect, config content within the limit", "POST /nacos/v1/cs/configs HTTP/1.1\r\n" + host + "Content-Length: 3000000\r\nExpect: 100-continue\r\n\r\n", "408 the request did not arrive in time"},
-		{"gzip", post("Content-Encoding: gzip\r\nContent-Length: 1\r\n", "x"), "415 request bodies must not be compressed"},
+		{"gzip", post("Content-Encoding: gzip\r\nContent-Length: 2\r\n", gzipMagic), "415 request bodies must not be compressed"},
 		{"raw braces", "GET " + list + `&x={"a":"b;c"} HTTP/1.1` + "\r\n" + host + "\r\n", "200 "},
 		{"TLS", "\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", "408 the request did not arrive in time"},
 		{"half a request", "GET /nacos/v1", "408 the request did not arrive in time"},

@@ -204,8 +204,21 @@ func TestUnusualInput(t *testing.T) {
 	if a := r.send("PUT", inst+"/beat", "serviceName=s&ip=9.9.9.9&port=1&beat=null"); !strings.Contains(a.body, "20404") {
 		t.Errorf("beat=null: %v", a)
 	}
-	if a := r.send("POST", inst, "serviceName=s", "Content-Encoding: gzip"); a.code != 415 {
-		t.Errorf("gzip: %v", a)
+}
+
+// As in Nacos, the header means nothing.
+func TestContentEncodingIsIgnored(t *testing.T) {
+	r := start(t)
+	for _, encoding := range []string{"UTF-8", "gzip"} {
+		header := "Content-Encoding: " + encoding
+		r.publish(t, "dataId=a&group=G&content="+encoding, header)
+		if a := r.send(get, configsPath+"?dataId=a&group=G", "", header); a.body != encoding {
+			t.Errorf("a read with %s: %v", encoding, a)
+		}
+		a := r.send(post, configsPath+"?import=true&policy=OVERWRITE", upload(t, encoding), header, "Content-Type: multipart/form-data; boundary=B")
+		if !strings.Contains(a.body, `"succCount":7`) {
+			t.Errorf("an import with %s: %v", encoding, a)
+		}
 	}
 }
 

@@ -117,6 +117,8 @@ func (r *request) finish(rt *endpoint) {
 	r.release()
 }
 
+const gzipMagic = "\x1f\x8b"
+
 // wellFormed rejects requests that fasthttp accepts but another server might interpret differently
 // (request smuggling). Of several user agents it keeps the first, as Tomcat does.
 func (r *request) wellFormed() bool {
@@ -124,6 +126,10 @@ func (r *request) wellFormed() bool {
 	folded, contradictory, agents := scanHeaders(h.RawHeaders())
 	if agents > 1 { // fasthttp has kept the last
 		h.SetUserAgentBytes(sentHeader(h.RawHeaders(), "User-Agent:"))
+	}
+	encoded := len(h.ContentEncoding()) > 0
+	if encoded { // Nacos ignores it, so clients send it with plain bodies; fasthttp's multipart parser would not
+		h.Del(fasthttp.HeaderContentEncoding)
 	}
 	switch {
 	case !h.IsHTTP11() && string(h.Protocol()) != "HTTP/1.0":
@@ -136,7 +142,7 @@ func (r *request) wellFormed() bool {
 		r.reject(fasthttp.StatusBadRequest, "folded header")
 	case len(h.RequestURI()) > 0 && h.RequestURI()[0] != '/' && !bytes.EqualFold(r.URI().Host(), sentHeader(h.RawHeaders(), "Host:")):
 		r.reject(fasthttp.StatusBadRequest, "the request target names another host")
-	case len(h.ContentEncoding()) > 0 && !r.fromNode(): // Java nodes set the header on uncompressed bodies
+	case encoded && bytes.HasPrefix(r.Request.Body(), []byte(gzipMagic)) && !r.fromNode():
 		r.reject(fasthttp.StatusUnsupportedMediaType, "request bodies must not be compressed")
 	case r.method() == "":
 		r.reject(fasthttp.StatusMethodNotAllowed, "unknown method")
