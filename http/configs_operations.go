@@ -163,8 +163,12 @@ func (r *request) showConfig() error {
 	resp := struct {
 		configResponse
 		configDetails
-	}{r.configResponseOf(c), configDetailsOf(c)}
+		DirectVersion string `json:"directVersion,omitempty"`
+	}{configResponse: r.configResponseOf(c), configDetails: configDetailsOf(c)}
 	resp.MD5 = &c.MD5
+	if r.fromDirectory() {
+		resp.DirectVersion = c.DirectVersion()
+	}
 	return r.marshal(resp)
 }
 
