@@ -2539,7 +2539,7 @@ paths:
         schema: {type: boolean, default: true}
       - name: withStatus
         in: query
-        description: 'Nactor only. Adds `lastModified`, `srcUser`, `srcIp` and `hasGrayRelease` to the results of a search.'
+        description: 'Nactor only. Adds `lastModified`, `srcUser`, `srcIp` and `hasGrayRelease` to the results of a search, and lists in `grayOnly` the matching configs that have only gray releases.'
         schema: {type: boolean, default: false}
       - name: show
         in: query
@@ -3700,7 +3700,7 @@ paths:
       - {name: dataId, in: query, description: 'Config. With service, the events of both.', schema: {type: string}}
       - {name: ip, in: query, description: 'Address of an instance, a caller, a subscriber or a node.', schema: {type: string}}
       - {name: user, in: query, description: 'Who made the change.', schema: {type: string}}
-      - {name: partial, in: query, description: 'group, service, dataId and user match any part of a name.', schema: {type: boolean, default: false}}
+      - {name: partial, in: query, description: 'group, service, dataId and user match any part of a name, and an incomplete ip any part of an address.', schema: {type: boolean, default: false}}
       - {name: fold, in: query, description: 'An import, clone or restore is one event of kind bulk.change. Ignored with after, service or dataId.', schema: {type: boolean, default: false}}
       - {name: kind, in: query, description: 'Comma-separated kinds, or their parts before the dot.', schema: {type: string}}
       - {name: limit, in: query, description: 'Page size, at most 1000.', schema: {type: integer, default: 100}}
