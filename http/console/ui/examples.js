@@ -14,7 +14,7 @@ const urls = s => s.addresses.map(address => s.https ? `https://${address}` : ad
 // curlCommand returns a command for a path below the context path. The path must not contain a single quote.
 export function curlCommand(path, options = '') {
   const base = location.origin + location.pathname
-  const token = session() ? `-H "Authorization: Bearer $(nactor token --server '${base.replace(/\/(nacos\/)?$/, '')}')" ` : ''
+  const token = session() ? `-H @<(echo "Authorization: Bearer $(nactor token --server '${base.replace(/\/(nacos\/)?$/, '')}')") ` : ''
   return `curl ${options}${token}'${base}${path}'`
 }
 

@@ -34,10 +34,10 @@ export const loginPage = {
     { ...user, verbatim: true }, { name: 'password', label: t('Password'), type: 'password', autocomplete: 'current-password' }]} />`,
 }
 
-// firstAdminPage creates the first administrator. It requires the setup code from the server's log.
+// firstAdminPage creates the first administrator. It requires the setup code from the server's data directory.
 export const firstAdminPage = {
   title: () => t('Create the first administrator'),
-  view: (_data, _query, server) => html`${ssoLogin(server)}<p>${t('No administrator exists yet. Choose a username and password for the first one. The setup code proves that you control this server: find it in logs/nacos.log or data/first-admin.code on this node.')}</p>
+  view: (_data, _query, server) => html`${ssoLogin(server)}<p>${t('No administrator exists yet. Choose a username and password for the first one. The setup code proves that you control this server: find it in data/first-admin.code on this node.')}</p>
     <${Form} key="first" action=${t('Create')} fields=${[{ ...user, value: 'nacos' },
       { name: 'password', label: t('Password'), type: 'password', autocomplete: 'new-password' },
       { name: 'code', label: t('Setup code'), autocomplete: 'one-time-code' }]}

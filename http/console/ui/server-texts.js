@@ -70,7 +70,7 @@ const chinese = {
   'authorization failed!': '没有权限！',
   "administrator required: log in as one, or send the request from the server's host": '此操作需要管理员权限：请以管理员身份登录，或在服务器本机操作',
   'cross-site request rejected': '此请求来自其他网站的页面',
-  "the code is wrong: find it in this node's nacos.log or in data/first-admin.code": '验证码错误：正确的验证码在此节点的 nacos.log 和 data/first-admin.code 中',
+  "the code is wrong: find it in this node's data/first-admin.code": '验证码错误：正确的验证码在此节点的 data/first-admin.code 中',
   'This server has no administrator yet. To create one, run this in its home directory:': '此服务器还没有管理员。如需创建，请在其主目录中运行：',
   'cannot reach the OpenID Connect provider: try again later, or see nacos.log': '无法连接 OpenID Connect 身份提供方：请稍后重试，或查看 nacos.log',
   'the login has expired or was already used: log in again': '此次登录已过期或已被使用：请重新登录',

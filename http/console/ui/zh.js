@@ -640,7 +640,7 @@ export default {
   'Next: wait for the switch': '下一步：等待切换',
   'no access': '无权限',
   'No actors found.': '没有找到 actor。',
-  'No administrator exists yet. Choose a username and password for the first one. The setup code proves that you control this server: find it in logs/nacos.log or data/first-admin.code on this node.': '目前还没有可以登录的用户。请为第一个管理员设置用户名和密码。验证码用来证明服务器属于您：它在此节点的 logs/nacos.log 和 data/first-admin.code 中。',
+  'No administrator exists yet. Choose a username and password for the first one. The setup code proves that you control this server: find it in data/first-admin.code on this node.': '目前还没有可以登录的用户。请为第一个管理员设置用户名和密码。验证码用来证明服务器属于您：它在此节点的 data/first-admin.code 中。',
   'No bridge is running': '没有桥接',
   'No clients are listening to this configuration.': '没有客户端监听此配置。',
   'No configurations yet': '这里还没有配置',
