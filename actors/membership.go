@@ -70,9 +70,6 @@ func (s *Services) Run(ctx context.Context) {
 	if s.cfg.Peers != nil {
 		wg.Go(func() { s.Mesh.Run(ctx) })
 	}
-	if s.cfg.OldOwners != nil {
-		wg.Go(func() { s.refreshForOldOwners(ctx) })
-	}
 	tick, prune := wake.NewTicker(tickEvery), time.NewTicker(pruneEvery)
 	defer tick.Stop()
 	defer prune.Stop()

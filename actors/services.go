@@ -69,9 +69,6 @@ type Config struct {
 	// OnUnresponsive is called when a node stops responding, and when it responds again. It must
 	// not block, and may be nil.
 	OnUnresponsive func(id string, unresponsive bool)
-	// OldOwners returns the peers that do not refresh overrides, or none while this node's replica may
-	// be behind. It may be nil.
-	OldOwners func() []string
 	// OnPause is called when this node was paused (see [clock.Steady]) for so long that others may
 	// have taken over. It returns true if the node will release its partitions, through a prompt
 	// membership change, and rejoin. It must not block, and may be nil.

@@ -10,7 +10,7 @@ import (
 // storeView returns the membership of the first of some nodes. Each is a letter and flags.
 //
 //	a, b    the id of its store; a is the older one
-//	o, n    it has data but no id, and runs 0.3.0 or this release
+//	o, n    it has data but no id, and runs an unsupported release or this release
 //	e       it is empty
 //	upper   it is serving
 //	k, l    the first node knows it as a member, or lists it; a node with data knows itself

@@ -49,7 +49,7 @@ type Member struct {
 	ActorPort, RaftPort, SerfPort int
 
 	Version           string // the Nacos version that it reports
-	Release           string // the Nactor release; "" before 0.2.0, which began to report it
+	Release           string // the Nactor release
 	Protocols         protocol.Range
 	State             State
 	ReadyToUpgrade    *bool           // Nacos's readyToUpgrade; nil if not reported
@@ -231,7 +231,6 @@ type Members struct {
 	duplicate *Member
 	responded map[string]bool // seeds, by their first address; see [Members.Reached]
 
-	protocol     int
 	incompatible map[string]string // node id to the id of a node that it shares no protocol version with
 
 	foreign        map[string]bool // ids of the nodes of other stores
@@ -258,7 +257,7 @@ func newMembers(all []*Member, self string, lineage *Lineage) *Members {
 			present[m.ID] = protocol.Node{Protocols: m.Protocols, Serving: m.State != Joining}
 		}
 	}
-	ms.protocol, ms.incompatible = protocol.Negotiate(present)
+	_, ms.incompatible = protocol.Negotiate(present)
 	for id, m := range ms.byID {
 		// A node that yields leaves the empty ones to the other store.
 		otherStore := ms.foreign[id] || ms.preferred != nil && id != self && !m.hasData()
@@ -336,10 +335,6 @@ func (ms *Members) ActorEndpoint(addr string) string {
 // started first, or nil. If there is one, this process may be running from a copy of its home
 // directory.
 func (ms *Members) Duplicate() *Member { return ms.duplicate }
-
-// Protocol returns the protocol version that the cluster currently uses; see package protocol. It
-// can drop at any time, since an older node may join.
-func (ms *Members) Protocol() int { return ms.protocol }
 
 // Incompatibility explains why the node with an id cannot join the cluster, and what to do about
 // it. It returns "" if the node is compatible.

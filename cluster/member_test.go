@@ -53,28 +53,16 @@ func TestLastSeen(t *testing.T) {
 	}
 }
 
-// The cluster uses an older node's version for as long as that node may be alive.
-func TestProtocol(t *testing.T) {
-	for status, want := range map[Status]int{Alive: 4, Suspect: 4, Failed: 5, Left: 5} {
-		ms := newMembers([]*Member{
-			{ID: "a", Protocols: protocol.Parse("4-5"), Status: Alive}, {ID: "b", Protocols: protocol.Parse("1-4"), Status: status},
-		}, "a", nil)
-		if got := ms.Protocol(); got != want {
-			t.Errorf("with an older node that is %s: version %d, want %d", status, got, want)
-		}
-	}
-}
-
 // Node c starts beside a and b, and has no version in common with b. All agree that it is excluded.
 func TestIncompatibleProtocols(t *testing.T) {
-	const first, v030, v040, later = "", "1-4", "4-5", "1001-1002"
+	const first, v070, v080, later = "", "5-7", "5-8", "1001-1002"
 	current := protocol.Supported().String()
-	advice := ":1 runs a release before 0.4.0: upgrade through 0.4.0, or restart all nodes at once with the new release"
+	advice := ":1 runs a release before 0.8.0: upgrade through 0.8.0, or restart all nodes at once with the new release"
 	for _, tt := range []struct{ a, b, c, ending string }{
-		{current, current, v030, ". c" + advice},
+		{current, current, v070, ". c" + advice},
 		{current, current, first, ". c" + advice},
-		{v040, current, v030, ". c" + advice},
-		{v040, v030, current, ". b" + advice},
+		{v080, current, v070, ". c" + advice},
+		{v080, v070, current, ". b" + advice},
 		{current, current, later, "Run a release on c:1 that supports one of the other nodes' versions"},
 	} {
 		all := []*Member{

@@ -13,7 +13,7 @@ type Database string
 
 // The values of Database.
 const (
-	DatabaseUnknown Database = ""  // it runs 0.4.0, and has none or has just got it back
+	DatabaseUnknown Database = ""  // its state does not count yet; see [Standing.Update]
 	DatabaseNone    Database = "e" // it uses embedded storage
 	DatabaseBack    Database = "b" // it has just got it back
 	DatabaseUp      Database = "1"

@@ -3,7 +3,6 @@ package cluster
 import (
 	"slices"
 
-	"nactor/cluster/protocol"
 	"nactor/internal/nodestate"
 )
 
@@ -15,9 +14,8 @@ func (ms *Members) Standby(m *Member) bool {
 
 // owners returns the ids of the nodes that share the services.
 func (ms *Members) owners() (ids []string) {
-	allKnowRemote := ms.protocol >= protocol.Zones // an older node would compute another ring
 	for _, m := range ms.list {
-		if m.Serving() && !(allKnowRemote && ms.Standby(m)) {
+		if m.Serving() && !ms.Standby(m) {
 			ids = append(ids, m.ID)
 		}
 	}

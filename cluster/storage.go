@@ -17,7 +17,7 @@ func (ms *Members) OtherStorage(m *Member) string {
 			i = 1
 		}
 		switch {
-		case o.ID == m.ID || !o.Up() || o.State == Joining && o.Database == DatabaseUnknown:
+		case o.ID == m.ID || !o.Up():
 		case o.embedded() == m.embedded():
 			same[i] = append(same[i], o.Addr())
 		default:
@@ -28,7 +28,7 @@ func (ms *Members) OtherStorage(m *Member) string {
 	if len(same[0]) == 0 && len(other[0]) == 0 && len(other[1]) >= len(same[1]) {
 		differing = other[1]
 	}
-	if m.Database == DatabaseUnknown || len(differing) <= len(same[0]) {
+	if len(differing) <= len(same[0]) {
 		return ""
 	}
 	names := map[bool]string{true: "embedded storage", false: "an external database"}
@@ -36,6 +36,5 @@ func (ms *Members) OtherStorage(m *Member) string {
 		"To change the storage, stop all nodes first", m.Addr(), names[m.embedded()], strings.Join(differing, ", "), names[!m.embedded()])
 }
 
-// embedded reports whether the member has no database. A node of 0.4.0 says so by reporting none, as
-// it also does for a few seconds after an outage of its database.
-func (m *Member) embedded() bool { return m.Database == DatabaseNone || m.Database == DatabaseUnknown }
+// embedded reports whether the member has no database.
+func (m *Member) embedded() bool { return m.Database == DatabaseNone }

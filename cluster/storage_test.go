@@ -13,7 +13,6 @@ func TestOtherStorage(t *testing.T) {
 		"d E E": true, "e D D": true, "e DOWN": true, "d d E": true,
 		"d E D": false, "e E D D": true, // a cluster that is split already
 		"d e": true, "e d": true, "d e e": true, "e e d": false,
-		"e V4 V4": false, "d V4 V4": true, "d v4 v4": false, // 0.4.0 without a database
 		"d DEAD DEAD": false,
 	} {
 		ms := &Members{}

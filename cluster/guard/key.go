@@ -44,7 +44,7 @@ type secrets struct {
 }
 
 // Key derivation parameters. Changing any of them yields a different key for the same secret, so
-// nodes of the previous release could not join.
+// nodes of different releases could not form a cluster.
 const (
 	salt       = "nactor cluster key 1"
 	labelTLS   = "nactor tls ed25519"

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"nactor/cluster"
-	"nactor/cluster/protocol"
 	"nactor/internal/mixed"
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
@@ -66,13 +65,8 @@ func (d *Directory) OtherOwners() []string {
 // AwaitedPeers returns the IDs of the other nodes that config writes wait for.
 func (d *Directory) AwaitedPeers() []string {
 	return d.others(func(m *cluster.Member) bool {
-		return m.Serving() && m.Protocols.Last >= protocol.ConfirmsConfigs && !d.Members().Standby(m)
+		return m.Serving() && !d.Members().Standby(m)
 	})
-}
-
-// PeersThatSpeak returns the IDs of the other nodes that are up, and know a protocol version.
-func (d *Directory) PeersThatSpeak(version int) []string {
-	return d.others(func(m *cluster.Member) bool { return m.Up() && m.Protocols.Last >= version })
 }
 
 // HasSuccessors reports whether another node that is not leaving could take over this node's

@@ -4,11 +4,7 @@
 //
 // # Version history
 //
-//	1-4  releases before 0.4.0; no longer supported
-//	5    0.4.0: the switch to 2.0 hides twins instead of deleting them; every store has an id
-//	6    0.6.0: a node confirms that it serves a config; each one that supports this is asked
-//	7    0.7.0: an owner resets overrides, and refreshes the values that they inherit;
-//	     remote nodes own no services; a node relays raft connections, and transfers leadership on request
+//	1-7  no longer supported
 //	8    0.8.0: a node acknowledges a raft request while it arrives, and announces revocations of config listeners;
 //	     an owner keeps a drain until its deadline
 //	9    0.9.0: the drain of a host covers its new ports
@@ -20,9 +16,8 @@
 //
 //   - Use the newest version above if it is unreleased. Otherwise add one and raise the second
 //     number of [spoken]. Describe the change in the history.
-//   - Send the new message only while the negotiated version, [nactor/cluster.Members.Protocol], is
-//     at least that one; otherwise send the old message. Check on every send, because an older node
-//     may join at any time. A message that concerns only its receiver may go by that node's range instead.
+//   - An older node may join at any time, so check [nactor/cluster.Member.Protocols] on every send. Send
+//     the new message only while each node that it concerns supports that version; otherwise send the old message.
 //   - Accept both messages, whatever the negotiated version is.
 //   - Retry until acknowledged, as with all messages: one sent to a node that has just been
 //     downgraded is lost. Build the message again for each retry.
@@ -42,29 +37,13 @@ import (
 
 // spoken is the range of versions that this binary supports. Tests simulate a later release by
 // overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=10-11'.
-var spoken = "5-9"
-
-// ConfirmsConfigs is the version from which a node answers ConfigsVisibleQuery.
-const ConfirmsConfigs = 6
-
-// RefreshesOverrides is the version from which an owner keeps the inherited values of overrides current.
-const RefreshesOverrides = 7
-
-// Zones is the version from which a node knows remote nodes, relays raft connections, and transfers
-// leadership on request.
-const Zones = 7
-
-// RaftAcks is the version from which a node acknowledges a raft request while it arrives.
-const RaftAcks = 8
-
-// Revocations is the version from which a node knows ListenRevocations.
-const Revocations = 8
+var spoken = "8-9"
 
 // DrainsHosts is the version from which a node applies the drain of a host to the host's new ports.
 const DrainsHosts = 9
 
 // OldestRelease is the oldest release that has a version in common with this binary.
-const OldestRelease = "0.4.0"
+const OldestRelease = "0.8.0"
 
 // Supported returns the versions that this binary supports.
 func Supported() Range { return Parse(spoken) }
@@ -75,7 +54,7 @@ type Range struct{ First, Last int }
 // Parse parses the range that a node advertises. Invalid input yields the empty Range.
 func Parse(text string) Range {
 	if text == "" {
-		return Range{1, 1} // the first release advertises nothing
+		return Range{1, 1} // version 1 was not advertised
 	}
 	var r Range
 	if n, err := fmt.Sscanf(text, "%d-%d", &r.First, &r.Last); n != 2 || err != nil || r.First < 1 || r.Last < r.First {

@@ -7,7 +7,6 @@ import (
 
 	"nactor/cluster"
 	"nactor/cluster/members"
-	"nactor/cluster/protocol"
 )
 
 // Gate tells the store where the other nodes are, and with which it may exchange messages. The store
@@ -53,7 +52,7 @@ func (g Gate) RelaysTo(endpoint string) (relays []string) {
 		return nil
 	}
 	for _, m := range g.others() {
-		if via := m.Endpoint(m.RaftPort); via != endpoint && m.Protocols.Last >= protocol.Zones {
+		if via := m.Endpoint(m.RaftPort); via != endpoint {
 			relays = append(relays, via)
 		}
 	}
@@ -77,30 +76,10 @@ func (g Gate) others() []*cluster.Member {
 	})
 }
 
-// IsRemote reports whether a node is the last choice as a leader. All nodes must agree on the order
-// of their campaigns, so none is while an older release runs.
+// IsRemote reports whether a node is the last choice as a leader.
 func (g Gate) IsRemote(id string) bool {
 	m := g.find(id)
-	return m != nil && m.Remote && g.Cluster.Membership().Members().Protocol() >= protocol.Zones
-}
-
-// SendsAcks reports whether the node at an endpoint, and every relay, acknowledges a raft request while
-// it arrives. The negotiated version leaves out a node that raft reaches and gossip does not.
-func (g Gate) SendsAcks(endpoint string) (known bool) {
-	gossip := g.Cluster.Membership()
-	if gossip == nil || gossip.Members().Protocol() < protocol.RaftAcks {
-		return false
-	}
-	for _, m := range gossip.Members().All() {
-		if m.Endpoint(m.RaftPort) != endpoint {
-			continue
-		}
-		if m.Present() { // others are its predecessors
-			return m.Protocols.Has(protocol.RaftAcks)
-		}
-		known = known || m.Protocols.Has(protocol.RaftAcks)
-	}
-	return known
+	return m != nil && m.Remote
 }
 
 // MayCampaign reports whether this node may ask for votes. Raft knows nodes by their ids, so a node

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"nactor/cluster"
-	"nactor/cluster/protocol"
 	"nactor/internal/errdefs"
 	"nactor/internal/nodestate"
 	"nactor/internal/sys/ipaddr"
@@ -29,8 +28,6 @@ func (rp *Manager) AvoidLeadership(ctx context.Context) {
 			return
 		}
 		near := rp.dir.Members().NearLeaders(rp.dir.VoterIDs())
-		// A node of 0.6.0 cannot relay, so it may reach fewer members than this one.
-		near = slices.DeleteFunc(near, func(m *cluster.Member) bool { return m.Protocols.Last < protocol.Zones })
 		if len(near) == 0 {
 			return
 		}
@@ -54,15 +51,7 @@ func (rp *Manager) TransferLeader(ctx context.Context, name string) error {
 	if reason := whyUnfit(ms, to, rp.dir.VoterIDs()); reason != "" {
 		return errdefs.Invalid("cannot transfer leadership to %s: %s; choose another node", to.Addr(), reason)
 	}
-	current, _ := rp.raft.Leader()
-	leader := ms.Find(current.ID)
-	switch {
-	case leader == nil || leader.Protocols.Last >= protocol.Zones:
-		return rp.raft.MakeLeader(ctx, to.ID)
-	case leader == to:
-		return nil
-	}
-	return errdefs.Invalid("the leader %s runs a release that cannot transfer leadership on request: upgrade it first", leader.Addr())
+	return rp.raft.MakeLeader(ctx, to.ID)
 }
 
 // findTarget returns the node that a name stands for, or nil. Of several that have had an address, it

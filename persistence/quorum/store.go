@@ -64,9 +64,6 @@ type Options struct {
 	MayCampaign func() bool
 	// IsRemote, if set, reports whether a member is the last choice as a leader. It must not block.
 	IsRemote func(id string) bool
-	// SendsAcks, if set, reports whether the member at an address, and every relay, acknowledges a raft
-	// request while it arrives. It must not block.
-	SendsAcks func(addr string) bool
 	// Relays, if set, lets messages on Stream take a route around a broken link.
 	Relays *transport.Relays
 
@@ -363,7 +360,6 @@ func (r *Store) transportNode(logger *raftLogger) transport.Node {
 		Abstains:    r.Abstains,
 		MayCampaign: r.opt.MayCampaign,
 		Gossip:      r.opt.Gossip,
-		SendsAcks:   r.opt.SendsAcks,
 		Relays:      r.opt.Relays,
 		AddressOf:   func(id raft.ServerID) (string, bool) { return r.opt.EndpointOf(string(id)) },
 		CheckPeer:   func(id raft.ServerID) error { return r.admit(string(id)) },

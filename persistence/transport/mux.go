@@ -15,7 +15,7 @@ import (
 
 // The first byte of a connection between members identifies its kind.
 const (
-	kindRaft      = 'R'
+	kindRaft      = 'R' // without acknowledgements; 0.8.0 dials it for a node that gossip has not shown
 	kindAckedRaft = 'A' // see acks.go
 	kindForward   = 'F'
 	kindRelay     = 'V' // see relay.go
@@ -35,9 +35,8 @@ const (
 type mux struct {
 	raft.StreamLayer
 	serve  func(request []byte) []byte
-	gossip func(net.Conn)         // may be nil
-	router *router                // may be nil
-	acks   func(addr string) bool // may be nil
+	gossip func(net.Conn) // may be nil
+	router *router        // may be nil
 	log    func(string, ...any)
 
 	accepted chan net.Conn
@@ -286,23 +285,14 @@ func (m *mux) Accept() (net.Conn, error) {
 
 // Dial implements [raft.StreamLayer] for raft.
 func (m *mux) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	if m.acks != nil && m.acks(string(to)) {
-		return m.dial(to, timeout, kindAckedRaft)
-	}
-	return m.dial(to, timeout, kindRaft)
-}
-
-func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net.Conn, error) {
-	c, err := m.connect(to, timeout, kind)
+	c, err := m.connect(to, timeout, kindAckedRaft)
 	if err != nil {
 		return nil, err
 	}
 	s := &muxConn{Conn: c, m: m, to: to}
 	s.touch() // by the handshake
 	s.idle.Store(true)
-	if kind == kindAckedRaft {
-		s.Conn = &senderConn{Conn: c, onAck: s.touch}
-	}
+	s.Conn = &senderConn{Conn: c, onAck: s.touch}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.isClosed() {

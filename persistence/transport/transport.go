@@ -82,7 +82,6 @@ type Node struct {
 	CheckLog    func(*raft.AppendEntriesRequest) error // optional: fails if the entries must not be stored
 	Serve       func(request []byte) []byte
 	Gossip      func(net.Conn)                    // optional: takes over a connection of [KindGossip], and may block
-	SendsAcks   func(addr string) bool            // optional: whether a connection to it may be of kindAckedRaft
 	Relays      *Relays                           // optional
 	Warn        func(message string, args ...any) // for events that any peer can trigger
 }
@@ -103,7 +102,6 @@ const maxPool = 3
 func Open(stream raft.StreamLayer, n Node, logger hclog.Logger) (*Transport, error) {
 	m := newMux(stream, n.Serve, n.Warn)
 	m.gossip = n.Gossip
-	m.acks = n.SendsAcks
 	if n.Relays != nil {
 		m.router = newRouter(n.Relays, m)
 	}

@@ -12,7 +12,6 @@ import (
 	"nactor/actors/push"
 	"nactor/actors/replica"
 	"nactor/cluster"
-	"nactor/cluster/protocol"
 	"nactor/internal/mixed"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
@@ -61,7 +60,7 @@ func (n *Node) send(to, inbox string, message proto.Message) { n.services.Send(t
 
 // announceRevocations leaves out the nodes that would log the message as rejected traffic.
 func (n *Node) announceRevocations(batch []byte) {
-	n.services.Querier.AnnounceRevocations(n.directory.PeersThatSpeak(protocol.Revocations), batch)
+	n.services.Querier.AnnounceRevocations(n.directory.LivePeers(), batch)
 }
 
 // From the registry.

@@ -13,8 +13,6 @@ import (
 	"nactor/actors/replica"
 	"nactor/actors/service"
 	"nactor/actors/upgrade"
-	"nactor/cluster"
-	"nactor/cluster/protocol"
 	"nactor/internal/admission"
 	"nactor/internal/healthcheck"
 	"nactor/internal/naming"
@@ -54,25 +52,9 @@ func (n *Node) buildRegistry(context.Context) error {
 		c.Log, c.Members, c.MinAcks = n.raft, n.directory.VoterIDs, n.cfg.MinAcks
 		c.Peers, c.OnUnresponsive, c.OnPause = n.cluster, n.cluster.SetUnresponsive, n.paused
 		c.Arriving = n.cluster.Arriving
-		c.OldOwners = n.oldOwners
 	}
 	n.services = actors.NewServices(c)
 	return nil
-}
-
-func (n *Node) oldOwners() (ids []string) {
-	if n.directory.Gossip() == nil {
-		return nil
-	}
-	for _, m := range n.directory.Members().All() {
-		if m.ID == n.directory.ID && m.State != cluster.Ready {
-			return nil
-		}
-		if m.Up() && m.Protocols.Last < protocol.RefreshesOverrides {
-			ids = append(ids, m.ID)
-		}
-	}
-	return ids
 }
 
 // rules returns the naming rules for the switches and the settings.

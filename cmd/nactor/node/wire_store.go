@@ -98,7 +98,6 @@ func (n *Node) openRaft() error {
 		MemberList:      n.list.Addresses,
 		MayCampaign:     gate.MayCampaign,
 		IsRemote:        gate.IsRemote,
-		SendsAcks:       gate.SendsAcks,
 		Relays:          &transport.Relays{Dial: stream.DialContext, Candidates: gate.RelaysTo, IsMember: gate.IsAlive},
 		ElectionTimeout: n.cfg.ElectionTimeout,
 		SnapshotEntries: n.cfg.SnapshotThreshold,

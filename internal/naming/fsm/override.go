@@ -155,17 +155,3 @@ func (t *step) endGuesses(in *naming.Instance) {
 		t.setOverride(in.Addr(), *o.YieldTo(in, false))
 	}
 }
-
-// RefreshedOverrides returns the records that bring the inherited values of a view's overrides up to date.
-func RefreshedOverrides(v *naming.View) (records []naming.Record) {
-	s := State{instances: v.All()}
-	for addr, o := range v.Overrides {
-		switch current := s.inherit(addr, o); {
-		case current.Empty():
-			records = append(records, naming.Record{Kind: naming.RecordOverride, Key: v.Key, Addr: addr, Delete: true})
-		case !o.Same(&current):
-			records = append(records, naming.Record{Kind: naming.RecordOverride, Key: v.Key, Addr: addr, Override: new(current)})
-		}
-	}
-	return records
-}
