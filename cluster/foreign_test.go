@@ -113,9 +113,9 @@ func TestStoresDoNotMerge(t *testing.T) {
 	}
 }
 
-func TestForeignNodeDoesNotLowerTheProtocol(t *testing.T) {
-	if ms, _ := storeView("A O O"); ms.Protocol() != protocol.Supported().Last {
-		t.Errorf("version %d", ms.Protocol())
+func TestForeignNodesDoNotDecideTheProtocol(t *testing.T) {
+	if ms, _ := storeView("A O O"); ms.Incompatibility("0") != "" {
+		t.Error(ms.Incompatibility("0"))
 	}
 }
 

@@ -74,7 +74,7 @@ func (r *request) clusterFigures() error {
 	estimated := false
 	if r.readsAll() {
 		var repeats int
-		repeats, estimated = r.s.repeatedSubscriptions(append(peers, local), int(now.Subscribers))
+		repeats, estimated = repeatedSubscriptions(append(peers, local))
 		now.Subscribers = max(0, now.Subscribers-float64(repeats))
 	} else {
 		for i := range list {

@@ -46,38 +46,19 @@ func TestStartingNodeChartsTotalsOfPeer(t *testing.T) {
 	}
 }
 
-// onTwoNodes lists each local subscription for another node too.
-type onTwoNodes struct{ naming.SubscriberFinder }
-
-func (f onTwoNodes) SubscribersLike(ctx context.Context, like naming.Key, _ bool) []naming.Subscription {
-	return slices.Repeat(f.SubscriberFinder.SubscribersLike(ctx, like, false), 2)
-}
-
 func TestSubscriptionOnTwoNodesCountsOnce(t *testing.T) {
 	key := naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "s"}
 	addr := netip.MustParseAddrPort("127.0.0.1:5555")
-	for release, sketch := range map[string]*overlap.Sketch{"current": new(overlap.New([]uint32{hashSubscription(key, addr)}, 1)), "0.5.0": nil} {
-		t.Run(release, func(t *testing.T) {
-			peer, _ := json.Marshal(nodeSamples{Samples: []sample{{totals: totals{Subscribers: 5}}}, UDP: sketch})
-			r := start(t, func(c *Config) {
-				c.PeerSamples = func(context.Context) [][]byte { return [][]byte{peer} }
-				if sketch == nil {
-					c.Audience = onTwoNodes{c.Audience}
-				}
-			})
-			r.Subscribe(key, naming.Subscriber{Addr: addr})
-			r.rows([]endpointCase{
-				{"POST", inst + "?serviceName=s&ip=127.0.0.1&port=80", "", 200, "ok"},
-				{"GET", "/v1/console/figures/cluster", "", 200, `…"subscribers":5,`},
-			})
-		})
-	}
-}
-
-func TestManySubscriptionsBesideOldNodeAreEstimated(t *testing.T) {
-	if _, estimated := start(t).server.repeatedSubscriptions([]nodeSamples{{}}, maxListed+1); !estimated {
-		t.Error("got an exact count, want an estimate")
-	}
+	sketch := new(overlap.New([]uint32{hashSubscription(key, addr)}, 1))
+	peer, _ := json.Marshal(nodeSamples{Samples: []sample{{totals: totals{Subscribers: 5}}}, UDP: sketch})
+	r := start(t, func(c *Config) {
+		c.PeerSamples = func(context.Context) [][]byte { return [][]byte{peer} }
+	})
+	r.Subscribe(key, naming.Subscriber{Addr: addr})
+	r.rows([]endpointCase{
+		{"POST", inst + "?serviceName=s&ip=127.0.0.1&port=80", "", 200, "ok"},
+		{"GET", "/v1/console/figures/cluster", "", 200, `…"subscribers":5,`},
+	})
 }
 
 func TestBeatsOfAllAPIsAreCounted(t *testing.T) {

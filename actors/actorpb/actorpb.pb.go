@@ -1719,7 +1719,7 @@ type Command_Publish struct {
 }
 
 type Command_ResetOverride struct {
-	ResetOverride *ResetOverride `protobuf:"bytes,19,opt,name=reset_override,json=resetOverride,proto3,oneof"` // 0.6.0 responds that it must be upgraded
+	ResetOverride *ResetOverride `protobuf:"bytes,19,opt,name=reset_override,json=resetOverride,proto3,oneof"`
 }
 
 func (*Command_Register) isCommand_Command() {}
@@ -2860,9 +2860,9 @@ type Probe struct {
 	Resumed            bool                   `protobuf:"varint,4,opt,name=resumed,proto3" json:"resumed,omitempty"`                                                 // the sender has just come out of a long stall
 	Reach              uint32                 `protobuf:"varint,3,opt,name=reach,proto3" json:"reach,omitempty"`                                                     // how many nodes the sender can exchange messages with, including itself
 	MemoryPercent      uint32                 `protobuf:"varint,5,opt,name=memory_percent,json=memoryPercent,proto3" json:"memory_percent,omitempty"`                // of the sender's limit that is in use; 0 if that is little
-	ConnectionsPercent uint32                 `protobuf:"varint,6,opt,name=connections_percent,json=connectionsPercent,proto3" json:"connections_percent,omitempty"` // the part of memory_percent that its clients' connections hold; 0 from 0.4.0
-	Room               uint32                 `protobuf:"varint,7,opt,name=room,proto3" json:"room,omitempty"`                                                       // how many more 2.x clients the sender accepts; 0 from 0.4.0
-	Sent               int64                  `protobuf:"varint,8,opt,name=sent,proto3" json:"sent,omitempty"`                                                       // on the sender's monotonic clock; 0 from 0.6.0
+	ConnectionsPercent uint32                 `protobuf:"varint,6,opt,name=connections_percent,json=connectionsPercent,proto3" json:"connections_percent,omitempty"` // the part of memory_percent that its clients' connections hold
+	Room               uint32                 `protobuf:"varint,7,opt,name=room,proto3" json:"room,omitempty"`                                                       // how many more 2.x clients the sender accepts
+	Sent               int64                  `protobuf:"varint,8,opt,name=sent,proto3" json:"sent,omitempty"`                                                       // on the sender's monotonic clock
 	Echo               int64                  `protobuf:"varint,9,opt,name=echo,proto3" json:"echo,omitempty"`                                                       // sent of the receiver's latest probe, plus the time since that arrived; or 0
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -3045,7 +3045,7 @@ type ActorsQuery struct {
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`            // substring of the identity
 	Limit         uint32                 `protobuf:"varint,3,opt,name=limit,proto3" json:"limit,omitempty"`         // maximum length of the list
 	Active        *bool                  `protobuf:"varint,4,opt,name=active,proto3,oneof" json:"active,omitempty"` // only the active or the passivated ones; unset: all
-	Sort          string                 `protobuf:"bytes,5,opt,name=sort,proto3" json:"sort,omitempty"`            // measure the rates, and list the greatest by this first; 0.4.0 ignores it
+	Sort          string                 `protobuf:"bytes,5,opt,name=sort,proto3" json:"sort,omitempty"`            // measure the rates, and list the greatest by this first
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3120,7 +3120,7 @@ type ActorsAnswer struct {
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Total         uint64                 `protobuf:"varint,2,opt,name=total,proto3" json:"total,omitempty"`
 	Actors        []*Activation          `protobuf:"bytes,3,rep,name=actors,proto3" json:"actors,omitempty"`
-	Rate          *uint64                `protobuf:"varint,5,opt,name=rate,proto3,oneof" json:"rate,omitempty"` // per second, of all that match; 0.5.0 does not set it
+	Rate          *uint64                `protobuf:"varint,5,opt,name=rate,proto3,oneof" json:"rate,omitempty"` // per second, of all that match
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3409,7 +3409,7 @@ type ConfigListenersAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Listeners     []*ConfigListener      `protobuf:"bytes,2,rep,name=listeners,proto3" json:"listeners,omitempty"`
-	Processes     bool                   `protobuf:"varint,3,opt,name=processes,proto3" json:"processes,omitempty"` // as in the query; 0.4.0 pauses a rollout without it
+	Processes     bool                   `protobuf:"varint,3,opt,name=processes,proto3" json:"processes,omitempty"` // as in the query
 	Exits         []*ConfigExit          `protobuf:"bytes,4,rep,name=exits,proto3" json:"exits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5431,8 +5431,8 @@ func (x *UpgradeExplain) GetActor() bool {
 type UpgradeInstallation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Home          string                 `protobuf:"bytes,1,opt,name=home,proto3" json:"home,omitempty"`
-	Scripts       bool                   `protobuf:"varint,2,opt,name=scripts,proto3" json:"scripts,omitempty"`  // the home has bin/startup.sh
-	Standing      *UpgradeStanding       `protobuf:"bytes,3,opt,name=standing,proto3" json:"standing,omitempty"` // unset up to 0.5.0
+	Scripts       bool                   `protobuf:"varint,2,opt,name=scripts,proto3" json:"scripts,omitempty"` // the home has bin/startup.sh
+	Standing      *UpgradeStanding       `protobuf:"bytes,3,opt,name=standing,proto3" json:"standing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5685,7 +5685,7 @@ func (x *UpgradeAnswer) GetActor() *Activation {
 	return nil
 }
 
-// ListenRevocations names configs that clients must listen to again. It has no response; 0.7.0 drops it.
+// ListenRevocations names configs that clients must listen to again. It has no response.
 type ListenRevocations struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`      // unused; every message of its inbox has one

@@ -14,7 +14,7 @@ import (
 	"nactor/test/harness/randtest"
 )
 
-// generated encodes registrations with the generated types, as earlier releases do.
+// generated encodes registrations with the generated types.
 func generated(key naming.Key, list []naming.Registration, now naming.Instant) *Service {
 	out := &Service{Key: FromKey(key)}
 	for _, r := range list {

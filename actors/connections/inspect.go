@@ -26,7 +26,7 @@ func (c *Clients) Actors(ctx context.Context, f query.Filter) (l query.Listing) 
 	limit := min(max(f.Limit, 1), maxResults) // a limit of 0 would also skip the total
 	l.Silent = query.Everywhere(ctx, c.cfg.Querier, f.Node, func(id uint64) proto.Message {
 		return &actorpb.ClientsQuery{Id: id, Name: f.Name, Limit: uint32(limit), Sort: f.Sort}
-	}, func(node string, a *actorpb.ClientsAnswer) { l.Add(ClientKind, node, a.Total, a.Rate, a.Actors) })
+	}, func(node string, a *actorpb.ClientsAnswer) { l.Add(ClientKind, node, a.Total, a.GetRate(), a.Actors) })
 	return l
 }
 

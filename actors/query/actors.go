@@ -40,22 +40,15 @@ type Listing struct {
 
 // Share is one node's part of a [Listing].
 type Share struct {
-	Total   int
-	Rate    uint64 // of all matches, if the list is sorted by rate
-	Partial bool   // Rate lacks the actors that are not listed, because the node runs 0.5.0
+	Total int
+	Rate  uint64 // of all matches, if the list is sorted by rate
 }
 
 // Add adds the response of a node.
-func (l *Listing) Add(kind, node string, total uint64, rate *uint64, actors []*actorpb.Activation) {
-	share := Share{Total: int(total)}
+func (l *Listing) Add(kind, node string, total, rate uint64, actors []*actorpb.Activation) {
+	share := Share{Total: int(total), Rate: rate}
 	for _, m := range actors {
 		l.Actors = append(l.Actors, FromActivation(kind, node, m))
-		share.Rate += m.GetStats().GetRate()
-	}
-	if rate != nil {
-		share.Rate = *rate
-	} else if n := len(actors); n > 0 && n < share.Total {
-		share.Partial = actors[n-1].GetStats().GetRate() > 0
 	}
 	if l.Nodes == nil {
 		l.Nodes = map[string]Share{}
@@ -136,7 +129,7 @@ func (a *Querier) Actors(ctx context.Context, f Filter) Listing {
 	var l Listing
 	l.Silent = Everywhere(ctx, a, f.Node, func(id uint64) proto.Message {
 		return &actorpb.ActorsQuery{Id: id, Name: f.Name, Limit: uint32(min(f.Limit, maxResults)), Active: f.Active, Sort: f.Sort}
-	}, func(node string, m *actorpb.ActorsAnswer) { l.Add(service.Kind, node, m.Total, m.Rate, m.Actors) })
+	}, func(node string, m *actorpb.ActorsAnswer) { l.Add(service.Kind, node, m.Total, m.GetRate(), m.Actors) })
 	return l
 }
 

@@ -201,13 +201,12 @@ func TestDataModelsOfOtherNodes(t *testing.T) {
 	})
 }
 
-// An actor is found on whichever node hosts it.
-// A node's rate includes the actors that it does not list, unless it runs 0.5.0.
+// A node's rate includes the actors that it does not list.
 func TestRateOfNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startWithPeer(t, actors.Config{}, func(m proto.Message) proto.Message {
 			if q, ok := m.(*actorpb.ActorsQuery); ok {
-				return &actorpb.ActorsAnswer{Id: q.Id, Total: 5, Actors: []*actorpb.Activation{{Stats: &actorpb.ActorStats{Rate: 7}}}}
+				return &actorpb.ActorsAnswer{Id: q.Id, Total: 5, Rate: new(uint64(9)), Actors: []*actorpb.Activation{{Stats: &actorpb.ActorStats{Rate: 7}}}}
 			}
 			return nil
 		})
@@ -223,13 +222,14 @@ func TestRateOfNodes(t *testing.T) {
 			})
 		}
 		got := n.Querier.Actors(t.Context(), query.Filter{Sort: "rate", Limit: 1}).Nodes
-		want := map[string]query.Share{"a": {Total: 15, Rate: 3}, "b": {Total: 5, Rate: 7, Partial: true}}
+		want := map[string]query.Share{"a": {Total: 15, Rate: 3}, "b": {Total: 5, Rate: 9}}
 		if !maps.Equal(got, want) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	})
 }
 
+// An actor is found on whichever node hosts it.
 func TestActorsOfOtherNodes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := startWithPeer(t, actors.Config{}, func(m proto.Message) proto.Message {

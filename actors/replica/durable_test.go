@@ -328,7 +328,7 @@ func TestMoveBesideTheTombstoneOfATwin(t *testing.T) {
 	}
 }
 
-// An owner of 0.3.0 knows no twins, and ends an ip:port with one tombstone.
+// A tombstone without the flag Twin ends the whole ip:port.
 func TestPlainTombstoneEndsAllTwins(t *testing.T) {
 	for twin, want := range map[bool]string{false: "", true: "1.1.1.1a"} {
 		r := newRig(naming.V1)

@@ -136,7 +136,7 @@ func (l *link) serveDigest() bool {
 		}
 		all, whole := reader.registrations(u), u < naming.Partitions
 		peerMayHaveMore = peerMayHaveMore || whole && m.Sums[i] != 0
-		if whole && m.PageSize > 0 && exceeds(all, page) {
+		if whole && exceeds(all, page) {
 			out.Split = new(u)
 			continue
 		}

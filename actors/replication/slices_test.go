@@ -96,19 +96,6 @@ func TestRemovalsAreSentLast(t *testing.T) {
 	})
 }
 
-// A node of 0.7.0 knows no slices, and would ask for a split partition forever.
-func TestNoSplitWithoutPageSize(t *testing.T) {
-	withLargeService(t, func(t *testing.T, n *network, a, _ *node, key naming.Key) {
-		var last *actorpb.Known
-		n.onResponse(func(k *actorpb.Known) { last = k })
-		a.Receive("b", &actorpb.Digest{Id: 1, Partitions: []uint32{uint32(key.Partition())}, Sums: []uint64{0}})
-		synctest.Wait()
-		if last.Split != nil || len(last.Partitions) != 1 || last.Part == 0 {
-			t.Errorf("part %d is the last, with the partitions %v", last.Part, last.Partitions)
-		}
-	})
-}
-
 func TestSlicesOverALossyLink(t *testing.T) {
 	withLargeService(t, func(_ *testing.T, n *network, a, b *node, key naming.Key) {
 		put(key, 0, largeService/4, false, a)

@@ -51,15 +51,16 @@ func (n *Node) assess(e *switchover.Explanation) {
 		if m.Java {
 			evidence.Standings[m.ID] = n.Mirror.StandingOf(m.Address)
 		} else if member := n.Directory.Members().Find(m.ID); member != nil {
-			shared, shares := n.Upgrade.standingOf(member.ID, member.Process)
-			evidence.Standings[m.ID] = withGossip(member, shared, shares && !e.Closed(), n.Directory.Java.Lead())
+			shared := n.Upgrade.standingOf(member.ID, member.Process)
+			evidence.Standings[m.ID] = withGossip(member, shared, e.Closed())
 		}
 	}
 	e.Progress = e.Assess(evidence)
 }
 
-// withGossip completes a Nactor node's standing. Gossip is the only evidence for one that shares none.
-func withGossip(m *cluster.Member, s switchover.Standing, shares, javaLeads bool) switchover.Standing {
+// withGossip completes a Nactor node's standing. Once double write is closed, nodes share none, so
+// gossip is the only evidence.
+func withGossip(m *cluster.Member, s switchover.Standing, closed bool) switchover.Standing {
 	switch {
 	case !m.Up():
 		s = switchover.Standing{}
@@ -67,10 +68,7 @@ func withGossip(m *cluster.Member, s switchover.Standing, shares, javaLeads bool
 		s.Pending = "it is stopping"
 	case m.State == cluster.Joining:
 		s.Registry = switchover.RegistrySyncing
-	case shares:
-	case javaLeads: // it announces that it is ready before it has applied their data
-		s.Pending = "its release does not report whether it has the whole registry; check it with nactor ready"
-	default:
+	case closed:
 		s = switchover.Standing{Registry: switchover.RegistryComplete}
 	}
 	s.Release = m.Release

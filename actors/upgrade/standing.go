@@ -9,7 +9,7 @@ import (
 )
 
 // Each node tells all others how it stands, so that any of them can show the progress. Votes would
-// not do: 1.x nodes have none, and a coordinator of the previous release would drop the new fields.
+// not do, because 1.x nodes have none.
 
 // shareInterval returns how often nodes share their standing. Operators wait for it in 1.x mode.
 func shareInterval(mode switchover.Mode) time.Duration {
@@ -24,7 +24,7 @@ const standingLifetime = 3
 
 // heardStanding is what another node has last shared.
 type heardStanding struct {
-	message *actorpb.UpgradeStanding // nil from the previous release
+	message *actorpb.UpgradeStanding
 	process string
 	at      time.Time
 }
@@ -37,23 +37,17 @@ func (u *Upgrade) recordStanding(from string, message *actorpb.UpgradeStanding) 
 	}
 }
 
-// standingOf returns the current standing of a Nactor node, which is zero if there is none. shares is
-// false if the node's release shares none.
-func (u *Upgrade) standingOf(id, process string) (s switchover.Standing, shares bool) {
+// standingOf returns the current standing of a Nactor node, which is zero if there is none.
+func (u *Upgrade) standingOf(id, process string) switchover.Standing {
 	if id == u.Self {
-		return u.Standing(), true
+		return u.Standing()
 	}
 	value, _ := u.standings.Load(id)
 	heard, ok := value.(heardStanding)
-	switch {
-	case !ok || heard.process != process:
-		return s, true
-	case heard.message == nil:
-		return s, false
-	case time.Since(heard.at) > standingLifetime*shareInterval(u.Applied().Mode):
-		return s, true
+	if !ok || heard.process != process || time.Since(heard.at) > standingLifetime*shareInterval(u.Applied().Mode) {
+		return switchover.Standing{}
 	}
-	return fromStanding(heard.message), true
+	return fromStanding(heard.message)
 }
 
 // timeSwitch notes since when the cluster has been in 1.x mode without an old node.

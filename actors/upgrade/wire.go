@@ -42,10 +42,10 @@ func toStanding(s switchover.Standing) *actorpb.UpgradeStanding {
 
 func fromStanding(m *actorpb.UpgradeStanding) switchover.Standing {
 	s := switchover.Standing{
-		Registry: switchover.RegistrySyncing, Counts: &switchover.Counts{Services: int(m.Services), Instances: int(m.Instances)},
-		Pending: m.Pending, RejectedClients: int(m.RejectedClients),
+		Registry: switchover.RegistrySyncing, Counts: &switchover.Counts{Services: int(m.GetServices()), Instances: int(m.GetInstances())},
+		Pending: m.GetPending(), RejectedClients: int(m.GetRejectedClients()),
 	}
-	if m.Complete {
+	if m.GetComplete() {
 		s.Registry = switchover.RegistryComplete
 	}
 	return s

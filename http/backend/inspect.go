@@ -75,9 +75,6 @@ func (in *Inspector) Actors(ctx context.Context, q adminapi.ActorQuery) (out adm
 	order := query.Compare(q.Sort)
 	slices.SortFunc(all, func(a, b query.Actor) int { return order(a.Activation, b.Activation) })
 	for i, a := range all {
-		if q.Sort != "" && !a.Measured && (a.Kind == service.Kind || a.Kind == connections.ClientKind) {
-			incomplete[in.Directory.AddrOf(a.Node)] = adminapi.NodeTooOld
-		}
 		if i >= f.Limit-q.Size && i < f.Limit {
 			out.Actors = append(out.Actors, in.row(a))
 		}

@@ -34,7 +34,6 @@ func (in *Inspector) summary(ctx context.Context) (nodes []adminapi.ActorNode) {
 			Active:      min(active.Nodes[id].Total, g.Total), // counted a second earlier
 			Clients:     c.Total,
 			Rate:        g.Rate + c.Rate,
-			PartialRate: g.Partial || c.Partial,
 			Coordinator: slices.ContainsFunc(coordinator.Actors, func(a query.Actor) bool { return a.Node == id }),
 		})
 	}

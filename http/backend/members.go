@@ -1,7 +1,6 @@
 package backend
 
 import (
-	"cmp"
 	"context"
 	"net"
 	"slices"
@@ -197,9 +196,6 @@ func memberAt(addr string, state nodestate.State) http.Member {
 	return http.Member{IP: host, Port: port, State: state}
 }
 
-// unreportedRelease is the version of all releases that do not gossip their version.
-const unreportedRelease = "0.1.0-dev"
-
 // nactorMember converts a gossip member to Nacos's representation.
 func nactorMember(m *cluster.Member) http.Member {
 	state := nodestate.Down
@@ -226,7 +222,7 @@ func nactorMember(m *cluster.Member) http.Member {
 		Port:           m.HTTPPort,
 		State:          state,
 		Version:        m.Version,
-		Release:        cmp.Or(m.Release, unreportedRelease),
+		Release:        m.Release,
 		RaftPort:       m.RaftPort,
 		LastRefresh:    seen,
 		ReadyToUpgrade: ready,

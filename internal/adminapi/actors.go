@@ -27,7 +27,7 @@ func ActorSorts() []string { return []string{"rate", "mailbox", "restarts", "ins
 // ActorList is a page of actors.
 type ActorList struct {
 	Count      int              `json:"count"`          // of all matches
-	Sort       string           `json:"sort,omitempty"` // as requested; 0.4.0 ignores the parameter
+	Sort       string           `json:"sort,omitempty"` // as requested
 	Actors     []Actor          `json:"actors"`
 	Incomplete []IncompleteNode `json:"incomplete,omitempty"`
 	Nodes      []ActorNode      `json:"nodes,omitempty"`
@@ -40,21 +40,17 @@ type ActorNode struct {
 	Active      int    `json:"activeGrains"`
 	Clients     int    `json:"clients"`
 	Rate        uint64 `json:"rate"`
-	PartialRate bool   `json:"partialRate,omitempty"` // of its busiest actors only
 	Coordinator bool   `json:"coordinator"`
 }
 
-// IncompleteNode is a node whose actors are missing from a list, or from its order.
+// IncompleteNode is a node whose actors are missing from a list.
 type IncompleteNode struct {
 	Node   string `json:"node"`
 	Reason string `json:"reason"`
 }
 
-// The reasons of an [IncompleteNode]. The console translates them.
-const (
-	NodeSilent = "did not respond: its actors may be missing"
-	NodeTooOld = "runs an older release, which cannot sort: its busiest actors may be missing"
-)
+// NodeSilent is the reason of an [IncompleteNode]. The console translates it.
+const NodeSilent = "did not respond: its actors may be missing"
 
 // Actor is a row in the list of actors.
 type Actor struct {

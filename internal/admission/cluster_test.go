@@ -76,7 +76,7 @@ func TestSurplus(t *testing.T) {
 		{"balanced", 0.49, []Report{{Usage: 0.46, Room: plenty}}, 0},
 		{"the registry makes the difference", 0.6, []Report{{Usage: 0.45, Connections: 0.28, Room: plenty}}, 0},
 		{"beside a small one", 0.7, []Report{{Room: 10 * roomParts}}, 10},
-		{"beside one that is unready, or runs 0.4.0", 0.7, []Report{{}}, 0},
+		{"beside one that is unready", 0.7, []Report{{}}, 0},
 		{"standalone", 0.7, nil, 0},
 	} {
 		n := newNode()

@@ -61,33 +61,26 @@ func TestRoundsCostWhatHasChanged(t *testing.T) {
 	})
 }
 
-func TestNodesThatGetNoDelta(t *testing.T) {
-	for name, fault := range map[string]func(*request){
-		"0.6.0":      func(q *request) { q.Delta = false },
-		"far behind": func(q *request) { q.Version -= maxVersions },
-	} {
-		t.Run(name, func(t *testing.T) {
-			inCluster(t, 2, func(c *cluster) {
-				ask := func(_ context.Context, query []byte) ([]byte, error) {
-					var q request
-					json.Unmarshal(query, &q)
-					fault(&q)
-					r := c.nodes[0].journal.report(q)
-					if r.Delta {
-						t.Errorf("%+v got a delta", q)
-					}
-					return json.Marshal(response{Report: r, Synced: true})
-				}
-				c.nodes[1].cfg.Peers = func() []Peer { return []Peer{{"127.0.0.1:8848", ask}} }
-				c.kill(orders)
-				c.nodes[0].Asked(orders, shop, "")
-				c.pass(3 * time.Second)
-				c.expect(askedByShop)
-				c.pass(queryTTL)
-				c.expect("none")
-			})
-		})
-	}
+func TestNodeFarBehindGetsNoDelta(t *testing.T) {
+	inCluster(t, 2, func(c *cluster) {
+		ask := func(_ context.Context, query []byte) ([]byte, error) {
+			var q request
+			json.Unmarshal(query, &q)
+			q.Version -= maxVersions
+			r := c.nodes[0].journal.report(q)
+			if r.Delta {
+				t.Errorf("%+v got a delta", q)
+			}
+			return json.Marshal(response{Report: r, Synced: true})
+		}
+		c.nodes[1].cfg.Peers = func() []Peer { return []Peer{{"127.0.0.1:8848", ask}} }
+		c.kill(orders)
+		c.nodes[0].Asked(orders, shop, "")
+		c.pass(3 * time.Second)
+		c.expect(askedByShop)
+		c.pass(queryTTL)
+		c.expect("none")
+	})
 }
 
 func TestRecoveryInAFloodOfChanges(t *testing.T) {

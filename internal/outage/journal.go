@@ -74,7 +74,7 @@ func (j *journal) report(q request) *report {
 	switch lag := j.version - q.Version; {
 	case lag == 0:
 		return &report{Version: j.version}
-	case q.Delta && lag <= uint64(len(j.changes)):
+	case lag <= uint64(len(j.changes)):
 		return j.delta(j.changes[len(j.changes)-int(lag):])
 	case j.encoded == nil:
 		j.encoded = encode(slices.Collect(maps.Values(j.records)), len(j.records))

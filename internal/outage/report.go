@@ -28,7 +28,7 @@ type report struct {
 type request struct {
 	Version uint64 `json:"version"` // that the requester has
 	All     bool   `json:"all"`     // include the losses that are no longer reported
-	Delta   bool   `json:"delta"`   // the requester accepts one; 0.6.0 neither accepts nor sends any
+	Delta   bool   `json:"delta"`   // always true, because 0.8.0 sends no delta without it
 }
 
 // response is the answer to a [request].

@@ -61,8 +61,7 @@ type Notifier struct {
 
 	mu             sync.Mutex
 	losses, outbox queue
-	switches       queue // passed on with switchMark
-	dropped        int   // since the last batch
+	dropped        int // since the last batch
 	outages        outages
 	seen           seenSet
 	stopping       bool
@@ -96,10 +95,8 @@ func (n *Notifier) Observe(e events.Event) {
 	case e.Availability == events.Lost:
 		q, kind = &n.losses, ServiceUnavailable
 	case kind == UpgradeSwitched && e.DataModel == "v1":
-		q, kind = &n.switches, UpgradeDowngraded
-	case kind == UpgradeSwitched:
-		q = &n.switches
-	case !slices.Contains([]Kind{NodeLost, NodeOverloaded, ConfigPublished, RolloutProposed, RolloutPaused, RolloutRolledBack}, kind):
+		kind = UpgradeDowngraded
+	case !slices.Contains([]Kind{NodeLost, NodeOverloaded, ConfigPublished, RolloutProposed, RolloutPaused, RolloutRolledBack, UpgradeSwitched}, kind):
 		return
 	}
 	n.mu.Lock()
@@ -139,27 +136,13 @@ func (n *Notifier) Run(ctx context.Context) {
 	n.client.CloseIdleConnections()
 }
 
-// A mark precedes the JSON of a batch. A node of 0.4.0 sends some batches without one.
-const (
-	batchMark = "+"
-	// switchMark makes a node of 0.5.0 reject the batch. It does not know these kinds, and would
-	// accept them without sending them.
-	switchMark = "^"
-)
+// batchMarks are the characters of which 0.8.0 puts one before the JSON of a batch.
+const batchMarks = "+^"
 
 // pass gives this node's events to all nodes. The first that accepts them sends them.
-func (n *Notifier) pass(ctx context.Context) {
-	n.passBatch(ctx, batchMark, n.nextBatch())
-	n.passBatch(ctx, switchMark, n.nextSwitches())
-}
+func (n *Notifier) pass(ctx context.Context) { n.passBatch(ctx, n.nextBatch()) }
 
-func (n *Notifier) nextSwitches() batch {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return batch{Events: n.switches.take(math.MaxInt)}
-}
-
-func (n *Notifier) passBatch(ctx context.Context, mark string, b batch) {
+func (n *Notifier) passBatch(ctx context.Context, b batch) {
 	if len(b.Losses)+len(b.Events)+b.Dropped == 0 {
 		return
 	}
@@ -172,7 +155,7 @@ func (n *Notifier) passBatch(ctx context.Context, mark string, b batch) {
 			continue
 		}
 		encoded, _ := json.Marshal(b) // cannot fail for strings, numbers and current times
-		accepted := n.cfg.Pass(ctx, node, append([]byte(mark), encoded...))
+		accepted := n.cfg.Pass(ctx, node, encoded)
 		b.Taken = b.Taken || accepted
 	}
 }
@@ -197,7 +180,7 @@ func (n *Notifier) available(r events.Resource) bool {
 // Receive takes the events of another node, and reports whether it has accepted them.
 func (n *Notifier) Receive(encoded []byte) bool {
 	var b batch
-	if json.Unmarshal(bytes.TrimLeft(encoded, batchMark+switchMark), &b) != nil {
+	if json.Unmarshal(bytes.TrimLeft(encoded, batchMarks), &b) != nil {
 		return false
 	}
 	// A starting node may not know the namespaces yet. It watches the outages, but leaves the sending to the next.

@@ -1,15 +1,11 @@
 package webhook
 
 import (
-	"bytes"
-	"context"
-	"encoding/json"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"nactor/internal/events"
-	"nactor/internal/naming"
 )
 
 func switchedTo(model string) events.Event {
@@ -27,18 +23,4 @@ func TestSwitchAndDowngrade(t *testing.T) {
 			r.expect(settle, want)
 		}
 	})
-}
-
-func TestSwitchIsNotLeftToThePreviousRelease(t *testing.T) {
-	n := New(Config{
-		Targets: []Target{{}}, ID: "new", Ready: func() bool { return true },
-		Namespaces: func() []naming.Namespace { return nil },
-		Peers:      func() []string { return []string{"0.5.0"} },
-		Pass:       func(_ context.Context, _ string, b []byte) bool { return json.Valid(bytes.TrimPrefix(b, []byte("+"))) },
-	})
-	n.Observe(switchedTo("v1"))
-	n.pass(t.Context())
-	if got := n.Stats(0).Queued; got != 1 {
-		t.Errorf("the new node has queued %d events, want the downgrade", got)
-	}
 }

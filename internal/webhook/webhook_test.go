@@ -258,13 +258,15 @@ func TestOverload(t *testing.T) {
 	})
 }
 
-// A node of 0.4.0 marks only some of its batches.
-func TestReceivesBatchWithoutMark(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		r := newRig(t, Target{Format: JSON})
-		r.nodes[0].Receive([]byte(`{"Events":[{"kind":"config.published","dataId":"a"}]}`))
-		r.expect(settle, "0: config.published a")
-	})
+// A node of 0.8.0 puts a mark before its batches.
+func TestReceivesMarkedBatch(t *testing.T) {
+	for _, mark := range []string{"+", "^"} {
+		synctest.Test(t, func(t *testing.T) {
+			r := newRig(t, Target{Format: JSON})
+			r.nodes[0].Receive([]byte(mark + `{"Events":[{"kind":"config.published","dataId":"a"}]}`))
+			r.expect(settle, "0: config.published a")
+		})
+	}
 }
 
 func TestOutages(t *testing.T) {
@@ -301,7 +303,7 @@ func TestSecondLossOfAReportedOutage(t *testing.T) {
 	})
 }
 
-// Only one node sees a brief recovery, or infers it as 0.5.0 does, and then stops.
+// Only one node sees a brief recovery, and then stops.
 func TestSecondLossAfterAnotherNodesRecovery(t *testing.T) {
 	for name, lossFirst := range map[string]bool{"loss first": true, "recovery first": false} {
 		t.Run(name, func(t *testing.T) {
@@ -318,7 +320,7 @@ func TestSecondLossAfterAnotherNodesRecovery(t *testing.T) {
 					loseAgain()
 				}
 				ended := outage{loss: eventOf(ServiceUnavailable, &first)}
-				r.nodes[2].passBatch(t.Context(), batchMark, batch{Events: []event{ended.recovery(time.Now())}})
+				r.nodes[2].passBatch(t.Context(), batch{Events: []event{ended.recovery(time.Now())}})
 				r.stops[2]()
 				r.expect(minInterval, "0: service.recovered s")
 				if !lossFirst {

@@ -28,9 +28,9 @@ const (
 	statusUnavailable = 2
 	statusInvalid     = 3
 
-	// pingAdds says that the sender is about to add the node. 0.6.0 ignores it.
+	// pingAdds says that the sender is about to add the node.
 	pingAdds = "adds"
-	// pingInvites is pingAdds from the only voter. 0.5.0 ignores it.
+	// pingInvites is pingAdds from the only voter.
 	pingInvites = "invites"
 
 	forwardVersion = 1

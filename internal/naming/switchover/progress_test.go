@@ -40,7 +40,7 @@ func TestNextNodeNeedsEvidence(t *testing.T) {
 			v.Standings["c"] = Standing{Registry: RegistrySource}
 		}, "waiting waiting none", ""},
 		{"own objection", func(e *Explanation, _ *Evidence) { e.Members[0].Reasons[0] = "1 services differ" }, "no waiting none", ""},
-		{"handoff on the previous release", func(e *Explanation, _ *Evidence) { e.Members[0].Reasons[0] = HandingOff }, "no waiting none", HandingOff},
+		{"handoff that only the vote reports", func(e *Explanation, _ *Evidence) { e.Members[0].Reasons[0] = HandingOff }, "no waiting none", HandingOff},
 		{"handoff ended since the vote", func(e *Explanation, v *Evidence) {
 			e.Members[0].Reasons[0] = HandingOff
 			v.Standings["a"] = Standing{Registry: RegistryComplete, Counts: &Counts{}}
