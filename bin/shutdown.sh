@@ -27,16 +27,8 @@ fi
 echo "The nacosServer($pid) is running..."
 # As systemd's ExecStop, which has SERVICE_RESULT, a refusal would not keep the server running.
 if [ -z "${SERVICE_RESULT:-}" ]; then
-    refusal=$("$PROGRAM" upgrade check-stop --home "$BASE_DIR" "$@" 2>&1 >&3)
-    status=$?
-    case $status:$refusal in
-        0:* | 2:*"unknown flag: --home"*) ;; # Nactor 0.3.0 has no such check
-        *)
-            echo "$refusal" >&2
-            exit "$status"
-            ;;
-    esac
-fi 3>&1
+    "$PROGRAM" upgrade check-stop --home "$BASE_DIR" "$@" || exit
+fi
 notice=$BASE_DIR/data/downgrade-notice
 rm -f "$notice" 2>/dev/null
 if ! kill "$pid"; then

@@ -71,8 +71,7 @@ func (c *Client) page(ctx context.Context, kind backup.Kind, after string) ([]*b
 	return page.Data, err
 }
 
-// Age returns how stale the server's data may be. It is zero for Nacos and for older releases of
-// Nactor, which do not report it.
+// Age returns how stale the server's data may be. It is zero for Nacos, which does not report it.
 func (c *Client) Age(ctx context.Context) (backup.Age, error) {
 	var resp struct{ Data backup.Age }
 	err := c.getJSON(ctx, contentsPath+"/age", nil, &resp)
@@ -83,18 +82,7 @@ func (c *Client) Age(ctx context.Context) (backup.Age, error) {
 }
 
 func (c *Client) fromNactor(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
-	return backup.Pages(func(after string) ([]*backup.Object, error) {
-		page, err := c.page(ctx, kind, after)
-		if statusErr, ok := errors.AsType[*StatusError](err); ok && statusErr.Status == http.StatusBadRequest {
-			switch kind {
-			case backup.AllLimits:
-				return nil, &backup.OmittedError{What: "config limits: this release of the server does not export them"}
-			case backup.Histories: // an older release, whose backups never included history
-				return nil, nil
-			}
-		}
-		return page, err
-	})
+	return backup.Pages(func(after string) ([]*backup.Object, error) { return c.page(ctx, kind, after) })
 }
 
 // PutOptions control how [Client.Put] treats existing objects.
@@ -132,7 +120,7 @@ func (c *Client) Put(ctx context.Context, objects iter.Seq[*backup.Object], opts
 		}
 		resp, err := c.Do(ctx, http.MethodPost, contentsPath, query, "application/json", body)
 		if NoSuchAPI(err) {
-			return nil, fmt.Errorf("the server at %s is not Nactor, or is too old to import data: %w", c.name, err)
+			return nil, fmt.Errorf("the server at %s is not Nactor: %w", c.name, err)
 		}
 		statusErr, ok := errors.AsType[*StatusError](err)
 		if ok && (statusErr.Status == http.StatusBadRequest || statusErr.Status == http.StatusInternalServerError) {
@@ -196,7 +184,8 @@ func graysLast(objects iter.Seq[*backup.Object]) iter.Seq[iter.Seq[*backup.Objec
 			others := func(yield func(*backup.Object) bool) {
 				for size := 0; size < maxHeldBack; {
 					var o *backup.Object
-					switch o, more = next(); {
+					o, more = next()
+					switch {
 					case !more:
 						return
 					case o.Config != nil && o.Config.GrayRelease != "":

@@ -79,7 +79,7 @@ func checkEachMember(all []member) (out []Finding) {
 			out = append(out, newFinding("members", Wrong,
 				fmt.Sprintf("%s is up for the other nodes but unreachable from this machine: %v", m.address, m.unreachable),
 				"make sure that clients can reach this address"))
-		case m.notReady != "" && (m.state != nodestate.Incompatible || m.problem == ""): // an old release knows less about why it is excluded
+		case m.notReady != "" && (m.state != nodestate.Incompatible || m.problem == ""): // the other nodes know better why a node is excluded
 			out = append(out, reported(m.address+" is not ready: "+m.notReady, "if this persists, see logs/nacos.log on that node"))
 		case m.problem != "":
 			out = append(out, reported(m.problem, "see logs/nacos.log on that node"))
@@ -223,7 +223,7 @@ func checkReleases(all []member) []Finding {
 		"a mixed cluster works, but only with the features of the older release",
 		func(m member) string {
 			if m.release == "" && m.notReady == "" && !runsJava(all, m.address) {
-				return "an older release or Java Nacos"
+				return "an unknown release or Java Nacos"
 			}
 			return m.release
 		})

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/internal/admission"
 	"nactor/internal/nodestate"
 )
 
@@ -32,6 +33,7 @@ func hold(all []member, clients float64, held ...float64) {
 	for i, mib := range held {
 		m := all[i].metrics
 		m["nactor_connections"], m["nactor_memory_held_bytes"], m["nactor_memory_admission_limit_bytes"] = clients, mib*(1<<20), 100<<20
+		m["nactor_memory_connections_bytes"] = clients * admission.ClientBytes
 	}
 }
 
@@ -124,7 +126,6 @@ func TestRunChecks(t *testing.T) {
 		}, "note failover if 10.0.0.1:8848 fails, the other nodes have room for only about 60 of its 70 connections, limited by nactor.grpc.max-clients"},
 		{"max-clients is reached", 1, func(all []member) { hold(all, 100, 10); all[0].metrics["nactor_connections_limit"] = 100 },
 			"note memory 10.0.0.1:8848 holds 10 MiB, and rejects new clients from 100 MiB: room for about 0 more 2.x clients, limited by nactor.grpc.max-clients"},
-		{"a failover to a node of 0.3.0", 3, func(all []member) { hold(all, 5000, 75, 75) }, ""},
 		{"an overload without rejections", 3, func(all []member) { all[1].Overloads = []overload{{Resource: "cpu"}} },
 			"note overload 10.0.0.2:8848 has been overloaded (cpu)"},
 		{"an overload behind a load balancer", 4, func(all []member) {

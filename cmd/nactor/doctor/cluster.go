@@ -60,17 +60,17 @@ type serverState struct {
 	NeedsAdmin  string `json:"auth_admin_request"`
 	LoginPage   string `json:"login_page_enabled"` // management is protected
 
-	// These are empty for Nacos and for releases before 0.2.0.
+	// These are empty for Nacos.
 	TokenValid      string `json:"token_valid"`
 	DefaultKey      string `json:"default_token_key"` // it accepts tokens signed with Nacos's default key
 	DefaultPassword string `json:"default_password"`  // the user nacos has the password nacos
 
 	ContextPath string `json:"context_path"` // only from Nactor, and if it is not /nacos
 
-	Overloads []overload `json:"overloads"` // none up to 0.3.0
+	Overloads []overload `json:"overloads"`
 
 	WebhookWarnings []string `json:"webhook_warnings"` // with authentication on, only for administrators
-	// Unsupported is nil for Nacos and up to 0.3.0, and if the caller may not see it.
+	// Unsupported is nil for Nacos, and if the caller may not see it.
 	Unsupported []Finding `json:"unsupported"`
 }
 
@@ -83,7 +83,7 @@ func Cluster(ctx context.Context, server string, o nacosclient.Options) []Findin
 	} else if first.unreachable != nil {
 		return []Finding{newFinding("server", Wrong, first.unreachable.Error(), "start it, or specify another server with --server host:port")}
 	}
-	if first.DefaultPassword == "" && first.hasState { // Nacos, or an earlier release
+	if first.DefaultPassword == "" && first.hasState { // Nacos
 		first.tryDefaultCredentials(ctx, server)
 	}
 	return append(checkNodes(ctx, first, o), checkUnreported(ctx, first, server, o)...)

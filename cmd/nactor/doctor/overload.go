@@ -23,7 +23,7 @@ type overload struct {
 const memoryWarning = 0.8
 
 // memory returns the bytes that a node holds, and those from which it rejects new clients. The limit is 0
-// if it reports none, as up to 0.3.0.
+// if it reports none.
 func (m *member) memory() (held, limit float64) {
 	return m.metrics["nactor_memory_held_bytes"], m.metrics["nactor_memory_admission_limit_bytes"]
 }
@@ -35,9 +35,7 @@ var oneClient = demand{bytes: admission.ClientBytes, grpc: 1}
 
 // demand returns what a node's clients would need of the others.
 func (m *member) demand() demand {
-	d := demand{m.metrics["nactor_memory_connections_bytes"], m.metrics["nactor_connections"], m.metrics["nactor_http_connections"]}
-	d.bytes = max(d.bytes, d.grpc*admission.ClientBytes) // 0.4.0 does not report it
-	return d
+	return demand{m.metrics["nactor_memory_connections_bytes"], m.metrics["nactor_connections"], m.metrics["nactor_http_connections"]}
 }
 
 // room returns how many times a demand fits into a node, up to a multiple of its admission limit, and the limit

@@ -33,7 +33,7 @@ func checkUnsupported(all []member) (out []Finding) {
 	return out
 }
 
-// checkUnreported checks from outside a server that reports no such findings: Nacos, or an earlier release.
+// checkUnreported checks from outside a server that reports no such findings, such as Nacos.
 func checkUnreported(ctx context.Context, m member, server string, o nacosclient.Options) []Finding {
 	if !m.hasState || m.Unsupported != nil {
 		return nil

@@ -23,7 +23,7 @@ func probeUpgrade(ctx context.Context, c *admin.Client) *switchover.Explanation 
 }
 
 // upgradeOf returns the status of the upgrade, or nil. It prefers one with a warning, which a node
-// of the previous release, or one that has just started, may lack.
+// that has just started may lack.
 func upgradeOf(all []member) (status *switchover.Explanation) {
 	for _, m := range all {
 		if m.upgrade != nil && (status == nil || len(m.upgrade.Progress.Warning()) > len(status.Progress.Warning())) {

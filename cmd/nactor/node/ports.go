@@ -113,8 +113,8 @@ func (n *Node) bind(purpose, setting string, port int) (net.Listener, error) {
 		n.requestRelease(port)
 		if ln, err = n.env.Network.Listen(addr); errno.Is(err, syscall.EADDRINUSE) {
 			return nil, fmt.Errorf("listen for %s on port %d: %w; it seems to be the gossip port of the node on port %d, "+
-				"which releases it only if it runs 0.4.0 or later with the same nactor.cluster.key: "+
-				"upgrade that node, start this one before it, or set another %s", purpose, port, err, settings.PortOfSerfPort(port), setting)
+				"which releases it only if it has the same nactor.cluster.key: "+
+				"start this node before that node, or set another %s", purpose, port, err, settings.PortOfSerfPort(port), setting)
 		}
 	}
 	if err != nil {

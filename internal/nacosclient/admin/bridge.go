@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -46,7 +47,7 @@ func (c *Client) ResolveMissing(ctx context.Context, decision string) error {
 	return err
 }
 
-// RecordImport tells the server what a later bridge must not copy back. Older releases reject it.
+// RecordImport tells the server what a later bridge must not copy back.
 func (c *Client) RecordImport(ctx context.Context, imported *bridge.Imported) error {
 	_, err := c.putBridge(ctx, "", map[string]any{"imported": imported})
 	return err
@@ -97,8 +98,8 @@ func (c *Client) StopBridge(ctx context.Context, force bool, namespaces []string
 		return bridge.StopResult{}, c.WithLoginHint(err)
 	}
 	var resp struct{ Data bridge.StopResult }
-	if json.Unmarshal(body, &resp) != nil { // "ok"
-		return bridge.StopResult{Stopped: true, Problem: "this server runs an older release"}, nil
+	if err := json.Unmarshal(body, &resp); err != nil {
+		return bridge.StopResult{}, fmt.Errorf("read the result of stopping the bridge: %w", err)
 	}
 	return resp.Data, nil
 }

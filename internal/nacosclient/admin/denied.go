@@ -7,7 +7,7 @@ import (
 	"nactor/internal/auth"
 )
 
-// DeniedError is a 403, with what to try. Nacos and earlier releases leave its Denial empty.
+// DeniedError is a 403, with what to try. Nacos leaves its Denial empty.
 type DeniedError struct {
 	auth.Denial
 	server, address, reason string

@@ -50,7 +50,7 @@ func (c *Client) eventPage(ctx context.Context, f EventFilter, param, token stri
 	}
 	err = c.getJSON(ctx, eventsPath, withoutEmpty(query), &page)
 	if status, ok := errors.AsType[*nacosclient.StatusError](err); ok && status.Status == http.StatusNotFound {
-		err = fmt.Errorf("the server at %s has no timeline: it needs a release of Nactor after 0.2.0", c.Name())
+		err = fmt.Errorf("the server at %s has no timeline: it must be Nactor", c.Name())
 	}
 	return page, err
 }
@@ -64,7 +64,7 @@ func (c *Client) EventsJSON(ctx context.Context, limit int) ([]byte, error) {
 func (c *Client) TestWebhooks(ctx context.Context) ([]webhook.TestResult, error) {
 	body, err := c.form(ctx, http.MethodPost, "/v1/core/ops/webhooks/test", nil)
 	if nacosclient.NoSuchAPI(err) {
-		return nil, fmt.Errorf("the server at %s has no webhooks: they need a release of Nactor after 0.2.0", c.Name())
+		return nil, fmt.Errorf("the server at %s has no webhooks: it must be Nactor", c.Name())
 	}
 	if err != nil {
 		return nil, err

@@ -28,7 +28,7 @@ type Host struct {
 func (c *Client) Host(ctx context.Context, address, namespace string) (Host, error) {
 	var resp struct{ Data Host }
 	err := c.getJSON(ctx, "/v1/ns/catalog/host", withoutEmpty(url.Values{"address": {address}, "namespaceId": {namespace}}), &resp)
-	return resp.Data, needsRelease(err, "list the instances of a host")
+	return resp.Data, needsNactor(err, "list the instances of a host")
 }
 
 // KeepOffline takes an instance offline, and keeps its override for a while even if it goes. With
@@ -54,5 +54,5 @@ func (c *Client) ResetOverride(ctx context.Context, in adminapi.HostInstance, of
 	query := instanceQuery(in)
 	query.Set("offlineOnly", strconv.FormatBool(offlineOnly))
 	err := c.written(c.Send(ctx, http.MethodDelete, "/v1/ns/instance/override", query))
-	return needsRelease(err, "remove an override")
+	return needsNactor(err, "remove an override")
 }

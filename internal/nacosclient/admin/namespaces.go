@@ -43,7 +43,7 @@ func (c *Client) Namespaces(ctx context.Context) ([]Namespace, error) {
 			all = append(all, n)
 		}
 	}
-	return all, needsRelease(err, "count the services of a namespace")
+	return all, needsNactor(err, "count the services of a namespace")
 }
 
 // CreateNamespace returns false if the ID is taken or invalid.
@@ -66,29 +66,23 @@ func (c *Client) DeleteNamespace(ctx context.Context, id string) error {
 func (c *Client) Search(ctx context.Context, namespace, text string, limit int) (list []adminapi.SearchResult, more bool, err error) {
 	data := struct{ Results, More any }{&list, &more}
 	err = c.getJSON(ctx, "/v1/console/search", searchParams(namespace, text, limit), &struct{ Data any }{&data})
-	if namespace != "" { // 0.6.0 ignores it
-		list = slices.DeleteFunc(list, func(r adminapi.SearchResult) bool { return r.Namespace != namespace })
-	}
-	return list, more, needsRelease(err, "search all namespaces")
+	return list, more, needsNactor(err, "search all namespaces")
 }
 
 // SearchContent returns up to limit configs that contain text. An empty namespace means all.
 func (c *Client) SearchContent(ctx context.Context, namespace, text string, limit int) (found grep.Result, err error) {
 	err = c.postForData(ctx, "/v1/console/search/content", searchParams(namespace, text, limit), &found)
-	if namespace != "" { // 0.6.0 ignores it
-		found.Matches = slices.DeleteFunc(found.Matches, func(m grep.Match) bool { return m.Namespace != namespace })
-	}
-	return found, needsRelease(err, "search the content of configs")
+	return found, needsNactor(err, "search the content of configs")
 }
 
 func searchParams(namespace, text string, limit int) url.Values {
 	return url.Values{"namespaceId": {namespace}, "text": {text}, "limit": {strconv.Itoa(limit)}}
 }
 
-// needsRelease explains the error of a server that lacks an API.
-func needsRelease(err error, what string) error {
+// needsNactor explains the error of Nacos, which lacks Nactor's own APIs.
+func needsNactor(err error, what string) error {
 	if nacosclient.NoSuchAPI(err) {
-		return fmt.Errorf("to %s, the server must run this release of Nactor or a later one (choose an upgraded node with --server): %w", what, err)
+		return fmt.Errorf("to %s, the server must be Nactor: %w", what, err)
 	}
 	return err
 }

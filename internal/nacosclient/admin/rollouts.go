@@ -36,7 +36,7 @@ func (c *Client) rollouts(ctx context.Context, query url.Values) ([]rollout.Stat
 	var list struct{ Data []rollout.Status }
 	err := c.getJSON(ctx, rolloutsPath, query, &list)
 	if status, ok := errors.AsType[*nacosclient.StatusError](err); ok && status.Status == http.StatusNotFound {
-		err = fmt.Errorf("the server at %s has no rollouts: it needs a release of Nactor after 0.2.0", c.Name())
+		err = fmt.Errorf("the server at %s has no rollouts: it must be Nactor", c.Name())
 	}
 	return list.Data, err
 }

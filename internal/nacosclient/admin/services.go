@@ -15,7 +15,7 @@ import (
 	"nactor/internal/outage"
 )
 
-const servicePageSize = 1000 // the largest that earlier releases return
+const servicePageSize = 1000
 
 // ServiceSummary is a service in a list, as the API returns it and --json prints it.
 type ServiceSummary struct {
@@ -59,7 +59,7 @@ func (c *Client) SearchServices(ctx context.Context, f ServiceFilter) ([]Service
 }
 
 // SearchOutages returns the services that match and have an outage, even if they were removed for
-// being empty. Nacos and earlier releases report none.
+// being empty. Nacos reports none.
 func (c *Client) SearchOutages(ctx context.Context, f ServiceFilter) ([]ServiceSummary, error) {
 	all := []ServiceSummary{}
 	for no := 1; ; no++ {
@@ -76,9 +76,8 @@ func (c *Client) SearchOutages(ctx context.Context, f ServiceFilter) ([]ServiceS
 		if err != nil {
 			return nil, err
 		}
-		found := slices.DeleteFunc(page.Data.Services, func(s ServiceSummary) bool { return s.Outage == nil }) // 0.3.0 ignores the filter
-		all = append(all, found...)
-		if len(found) != servicePageSize {
+		all = append(all, page.Data.Services...)
+		if len(page.Data.Services) != servicePageSize {
 			return f.inGroup(all), nil
 		}
 	}

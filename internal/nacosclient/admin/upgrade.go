@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -14,11 +15,12 @@ import (
 // UpgradeStatus is the JSON of the upgrade's state.
 type UpgradeStatus []byte
 
-// Decode returns the state, always with its progress: the previous release reports none.
+// Decode returns the state, always with its progress.
 func (s UpgradeStatus) Decode() (e switchover.Explanation, err error) {
 	err = decodeUpgrade(s, &e)
-	if e.Progress == nil || len(e.Progress.Nodes) != len(e.Members) {
-		e.Progress = e.Assess(switchover.Evidence{})
+	hasProgress := e.Progress != nil && len(e.Progress.Nodes) == len(e.Members)
+	if err == nil && !hasProgress {
+		err = errors.New("invalid upgrade status response: it lacks the progress of the nodes")
 	}
 	return e, err
 }

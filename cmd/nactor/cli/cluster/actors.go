@@ -123,11 +123,8 @@ func (o *actorsOptions) fetch(ctx context.Context, c *admin.Client) ([]byte, err
 		filter.NamePart = o.name
 	}
 	body, err := c.ActorsJSON(ctx, filter, o.page, o.size)
-	switch {
-	case err != nil:
-	case fastjson.GetString(body, "data", "sort") != filter.Sort:
-		err = fmt.Errorf("%s runs a release that cannot sort actors: omit --sort, or choose an upgraded node with --server", c.Name())
-	case o.name != "" && fastjson.GetInt(body, "data", "count") == 0 && !fastjson.Exists(body, "data", "incomplete"):
+	noMatch := fastjson.GetInt(body, "data", "count") == 0 && !fastjson.Exists(body, "data", "incomplete")
+	if err == nil && o.name != "" && noMatch {
 		err = admin.ErrNoActor
 	}
 	return body, err

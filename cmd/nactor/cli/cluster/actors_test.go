@@ -44,7 +44,6 @@ func TestActors(t *testing.T) {
 		{"public@@g@@x", "/nacos/v1/core/ops/actors/detail?identity=public%40%40g%40%40x", "handled   7", "", 0},
 		{"ord", "/nacos/v1/core/ops/actors?name=ord&pageNo=1&pageSize=50", "public@@g@@orders", "", 0},
 		{"--sort rate", "/nacos/v1/core/ops/actors?pageNo=1&pageSize=50&sort=rate", "x         7\n\nincomplete:\nNODE\nn3\n", "", 0},
-		{"--sort mailbox", "/nacos/v1/core/ops/actors?pageNo=1&pageSize=50&sort=mailbox", "", "cannot sort actors", exit.Failure},
 		{"none", "/nacos/v1/core/ops/actors/detail?identity=none", "", "there is no actor none: see nactor actors", exit.Failure},
 	} {
 		code, stdout, stderr := runCLI(append([]string{"actors", "--server", addr}, strings.Fields(tt.args)...)...)

@@ -63,7 +63,7 @@ func (s *rolloutScope) show(cmd *cobra.Command, r rollout.Status) error {
 		}
 	})
 	label, before := "before", detail.BaseContent
-	if current != nil && (r.State == rollout.Proposed || r.State.Active() && before == "") { // 0.3.0 sends no base
+	if current != nil && r.State == rollout.Proposed {
 		label, before = "current", current.Content
 	}
 	if err != nil || s.JSON || before == "" || detail.Content == "" {
@@ -120,7 +120,7 @@ func (s *rolloutScope) preview(cmd *cobra.Command, request admin.RolloutRequest)
 		}
 		fmt.Fprintln(w, "STEP\tCLIENTS\tLASTS\tPROCESSES")
 		for i, step := range p.Steps {
-			lasts, processes := step.Bake().String(), "-" // 0.3.0 does not count them
+			lasts, processes := step.Bake().String(), "-"
 			if p.Processes > 0 {
 				processes = fmt.Sprintf("%d of %d", step.Processes, p.Processes)
 			}

@@ -32,7 +32,8 @@ func reviewSyntax(r rollout.Status, current *admin.Config, content string) []rol
 	return warnings
 }
 
-// checkProposal rejects a proposal with broken text, which a node of 0.3.0 would publish.
+// checkProposal rejects a proposal with a syntax error. The server does not parse large content, so
+// its own check is not enough.
 func (s *rolloutScope) checkProposal(ctx context.Context, r rollout.Status) error {
 	detail, err := s.Client().Rollout(ctx, r.Key(), r.ID)
 	if err != nil {

@@ -254,7 +254,7 @@ func (r *report) summarize(ctx context.Context, err error) error {
 			fmt.Fprintf(r.out, "  and %d more\n", more)
 		}
 	}
-	advice := map[bool]string{false: " (use --overwrite to replace)"}[r.putOptions.Overwrite] // earlier releases skip the caller anyway
+	advice := map[bool]string{false: " (use --overwrite to replace)"}[r.putOptions.Overwrite]
 	list("Skipped because the destination differs"+advice+":", r.conflicts, r.moreConflicts)
 	list("Rejected by the server:", r.rejections, r.moreRejections)
 	list("Not provided by the source:", r.omitted, 0)

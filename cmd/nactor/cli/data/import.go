@@ -111,7 +111,7 @@ func checkNoFile(from string) error {
 }
 
 // recordImport tells the server what a later bridge must not copy back. That is only a precaution,
-// and older releases reject it, so a failure is ignored.
+// so a failure is ignored.
 func recordImport(ctx context.Context, server *cli.Target, imported *bridge.Imported) {
 	if len(imported.Namespaces)+len(imported.Services)+len(imported.Grays) == 0 {
 		return
