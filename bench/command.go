@@ -97,7 +97,7 @@ func Command() *cobra.Command {
 	c.AddCommand(bareCommand(), chartCommand(), fleetWorkerCommand())
 	for _, benchmark := range []*cobra.Command{
 		fanOutCommand(), reconnectCommand(), clusterCommand(), compareCommand(), heartbeatCommand(), registerCommand(),
-		fleetCommand(), connectionsCommand(), configsCommand(), upgradeCommand(),
+		fleetCommand(), configsCommand(), upgradeCommand(),
 	} {
 		benchmark.PreRunE = checkSystem
 		c.AddCommand(benchmark)

@@ -48,27 +48,6 @@ func fleetCommand() *cobra.Command {
 	return c
 }
 
-// connectionsCommand keeps the command line of an earlier benchmark working.
-func connectionsCommand() *cobra.Command {
-	b := fleetBench{fleetPlan: fleetPlan{Subscriptions: 1, HealthCheckInterval: healthCheckInterval}}
-	var connections, subscribers, changes int
-	c := &cobra.Command{
-		Use: "connections", Deprecated: "use fleet", SilenceUsage: true, Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			b.Clients, b.Services = connections+subscribers, connections+subscribers
-			b.time = time.Duration(changes) * time.Second / time.Duration(max(b.Rate, 1))
-			return b.run(cmd)
-		},
-	}
-	f := c.Flags()
-	f.IntVar(&connections, "connections", 5000, "clients, each with a service of its own")
-	f.IntVar(&subscribers, "subscribers", 500, "additional clients")
-	f.IntVar(&changes, "changes", 2000, "number of changes")
-	f.IntVar(&b.Rate, "rate", 200, "changes per second")
-	f.DurationVar(&b.limit, "limit", 3*time.Minute, "timeout for the whole run")
-	return c
-}
-
 func (b *fleetBench) run(cmd *cobra.Command) error {
 	if min(b.Clients, b.Services, b.Subscriptions, b.Rate) < 1 || min(b.time, b.limit) <= 0 {
 		return errors.New("clients, services, subscriptions, rate, time and limit must be positive")

@@ -1,7 +1,6 @@
 package http
 
 import (
-	"bytes"
 	"strconv"
 	"time"
 
@@ -57,20 +56,10 @@ func historyResponseOf(p *configs.HistoryEntry) historyResponse {
 const maxHistoryPage = 500
 
 func (r *request) listHistory() error {
-	switch {
-	case r.emulates142(): // its format cannot mark gray releases
+	if r.emulates142() { // its format cannot mark gray releases
 		return historyPage(r, r.s.cfg.Configs.History, historyResponseOf)
-	case r.mayBeHistoryCommand020():
-		return historyPage(r, r.s.cfg.Configs.History, historyResponseV2Of)
 	}
 	return r.listHistoryV2()
-}
-
-// mayBeHistoryCommand020 recognizes how "nactor config" of 0.2.0 lists a history. It would take the
-// entry of a gray release for one of the config, and its rollback would publish that to everybody.
-func (r *request) mayBeHistoryCommand020() bool {
-	sameQuery := bytes.Contains(r.URI().QueryString(), []byte("&pageSize=100&search=accurate&tenant="))
-	return sameQuery && bytes.HasPrefix(r.UserAgent(), []byte("Go-http-client/"))
 }
 
 // A historyLister returns a page of a config's history, and a historyFinder one entry.

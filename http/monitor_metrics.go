@@ -9,7 +9,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
-	dto "github.com/prometheus/client_model/go"
 	"github.com/valyala/fasthttp"
 	"github.com/valyala/fasthttp/fasthttpadaptor"
 )
@@ -35,43 +34,13 @@ func newMetrics(s *Server) *metrics {
 		Help: "Request count and latency, by route and status code.",
 	}, []string{"method", "uri", "status"})}
 	reg := s.cfg.Metrics
-	reg.MustRegister(m.requests, requestCounts{m.requests}, monitor{s}, configMonitor{s}, javaProcess{}, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+	reg.MustRegister(m.requests, monitor{s}, configMonitor{s}, javaProcess{}, prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "nactor_http_connections", Help: "Open client connections.",
 	}, func() float64 { return float64(s.conns.count()) }), prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "nactor_http_connections_limit", Help: "Limit on client connections, from nactor.http.max-connections.",
 	}, func() float64 { return float64(s.cfg.Limits.Connections) }))
 	m.serve = fasthttpadaptor.NewFastHTTPHandler(promhttp.HandlerFor(reg, promhttp.HandlerOpts{DisableCompression: true}))
 	return m
-}
-
-// requestCounts exports the request counts under the name and labels that the dashboards of an
-// earlier release use.
-type requestCounts struct{ requests *prometheus.SummaryVec }
-
-var requestCountDesc = prometheus.NewDesc("nactor_http_requests_total", "Requests served, by route and status code.", []string{"method", "route", "code"}, nil)
-
-// Describe implements [prometheus.Collector].
-func (requestCounts) Describe(ch chan<- *prometheus.Desc) { ch <- requestCountDesc }
-
-// Collect implements [prometheus.Collector].
-func (c requestCounts) Collect(ch chan<- prometheus.Metric) {
-	summaries := make(chan prometheus.Metric)
-	go func() {
-		c.requests.Collect(summaries)
-		close(summaries)
-	}()
-	for s := range summaries {
-		var m dto.Metric
-		if err := s.Write(&m); err != nil {
-			ch <- prometheus.NewInvalidMetric(requestCountDesc, err)
-			continue
-		}
-		labels := map[string]string{}
-		for _, l := range m.Label {
-			labels[l.GetName()] = l.GetValue()
-		}
-		ch <- prometheus.MustNewConstMetric(requestCountDesc, prometheus.CounterValue, float64(m.Summary.GetSampleCount()), labels["method"], labels["uri"], labels["status"])
-	}
 }
 
 func (r *request) prometheus() error {

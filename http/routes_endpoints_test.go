@@ -86,7 +86,6 @@ func TestDashboardMetrics(t *testing.T) {
 	a := r.send("GET", "/actuator/prometheus", "")
 	for _, want := range []string{
 		`http_server_requests_seconds_count{method="GET",status="200",uri="/v1/core/cluster/self"} 1`,
-		`nactor_http_requests_total{code="200",method="GET",route="/v1/core/cluster/self"} 1`,
 		`http_server_requests_seconds_sum{method="GET",status="200",uri="/v1/core/cluster/self"} `,
 		`nacos_monitor{module="naming",name="leaderStatus"} 0`, `nacos_monitor{module="config",name="getConfig"} `, `nacos_monitor{module="config",name="publish"} `, `nacos_config_subscriber{version="all"} `, "system_cpu_usage ", "system_load_average_1m ", `jvm_memory_used_bytes{area="heap"} `,
 		`jvm_memory_max_bytes{area="heap"} `, "jvm_threads_daemon_threads ", "jvm_gc_pause_seconds_count ",

@@ -65,7 +65,7 @@ Environment variables:
 	addGroup(root, "Authentication", user.LoginCommand(), user.TokenCommand(), user.Command(), user.SecretCommand())
 	addGroup(root, "Backup and Recovery", data.BackupCommand(), data.RestoreCommand(), data.RecoverCommand())
 	addGroup(root, "Migration", data.ImportCommand(), migrate.BridgeCommand(), migrate.UpgradeCommand(), migrate.DemoCommand())
-	root.AddCommand(versionCommand(), tool.BenchCommand(), tool.ManualCommand())
+	root.AddCommand(versionCommand(), tool.ManualCommand())
 	completeFlagValues(root)
 	return root
 }

@@ -287,22 +287,6 @@ func TestRollbackRestoresAll(t *testing.T) {
 	expect("configs?show=all", first...)
 	expect("history?search=accurate&pageSize=100", `"totalCount":6`)
 
-	for query, want := range map[string]int{
-		"&pageNo=1&pageSize=100&search=accurate&tenant=": 3, // the command of 0.2.0, which must not see gray releases
-		"&search=accurate&pageNo=1&pageSize=100":         6, // another Go program
-	} {
-		resp, err := http.Get("http://" + s.Addr + "/nacos/v1/cs/history?" + config + query)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var page struct{ TotalCount int }
-		err = json.NewDecoder(resp.Body).Decode(&page)
-		resp.Body.Close()
-		if err != nil || page.TotalCount != want {
-			t.Errorf("%s: %d entries, want %d: %v", query, page.TotalCount, want, err)
-		}
-	}
-
 	run("", "config delete a", 0)
 	run("", "config rollback a", 0)
 	expect("configs?show=all", first...)
