@@ -67,17 +67,6 @@ func (b *Writer) write(l line) error {
 // Add writes an object.
 func (b *Writer) Add(o *Object) error {
 	b.trailer.Objects++
-	if o.Limits != nil {
-		// Early builds of 0.1.0-dev reject the whole file if it contains an unknown kind. So limits
-		// are also written as a switch: they report an unknown switch and restore the rest.
-		o = &Object{Limits: o.Limits, Switch: &Switch{Entry: "limits " + o.ID() + ", which only a newer release restores"}}
-	}
-	if o.History != nil {
-		// Release 0.1.0-dev also rejects a file with an unknown kind. So history is also written
-		// as a service with nothing persistent, which that release skips without counting any
-		// instance.
-		o = &Object{History: o.History, Service: &Service{Ephemeral: -1}}
-	}
 	return b.write(line{Object: o})
 }
 
@@ -142,7 +131,8 @@ func Read(r io.Reader) iter.Seq2[*Object, error] {
 				}
 				return
 			case lineNo > 1:
-				if l.Object != nil && l.Limits != nil { // see Add
+				// Releases up to 0.8.0 wrote limits also as a switch, and history also as a service.
+				if l.Object != nil && l.Limits != nil {
 					l.Switch = nil
 				}
 				if l.Object != nil && l.History != nil {

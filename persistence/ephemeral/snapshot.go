@@ -46,10 +46,9 @@ type Files struct {
 }
 
 // A standalone server writes a full snapshot to InstancesFile on shutdown. While it runs, changes are
-// logged to ChangesFile in case it is killed. Earlier releases read both.
+// logged to ChangesFile in case it is killed.
 //
-// A node of a cluster has only a log. Its name differs, because 0.3.0 does not read it in a cluster,
-// but would update the modification time of InstancesFile.
+// A node of a cluster has only a log, replicaFile.
 const (
 	InstancesFile = "instances"
 	ChangesFile   = "instances.log"

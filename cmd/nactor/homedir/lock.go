@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"time"
 
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/settings"
@@ -51,9 +50,6 @@ func Acquire(dir string) (*Lock, error) {
 		)
 	}
 	if err == nil {
-		err = removeStaleSnapshots(dir, f)
-	}
-	if err == nil {
 		err = writePID(f)
 	}
 	if err == nil {
@@ -63,7 +59,7 @@ func Acquire(dir string) (*Lock, error) {
 		f.Close()
 		return nil, exit.With(exit.Data, fmt.Errorf("data directory: %w", err))
 	}
-	ephemeral.Touch(dir) // or the new pid file would make them look stale after a kill
+	ephemeral.Touch(dir) // as in Release, in case the server is killed
 	return &Lock{dir, f}, nil
 }
 
@@ -88,49 +84,9 @@ func (h *Lock) Release() {
 	// Errors are harmless: only the lock matters, and closing the file releases it.
 	_ = files.Remove(filepath.Join(h.dir, addrFile))
 	_ = h.lock.Truncate(0)
-	backdate(h.dir)
+	// After a rollback, 0.8.0 would discard the files of ephemeral instances if PIDFile were much newer.
+	ephemeral.Touch(h.dir)
 	_ = h.lock.Close()
-}
-
-// backdateBy helps to detect a stale snapshot of ephemeral instances.
-//
-// The snapshot that a server writes on shutdown is valid only if no other server has run since.
-// The earliest builds of 0.1.0-dev ignore the file and leave it in place, so instances that were
-// deregistered while they ran would reappear. However, every release writes PIDFile on startup and
-// on exit. So on exit this release sets the modification time of both files to backdateBy in the
-// past, and any later server leaves PIDFile at least that much newer than the snapshot. Some builds
-// of 0.1.0-dev do not backdate, but they write the two files less than backdateBy apart.
-const backdateBy = 5 * time.Second
-
-func backdate(dir string) {
-	instances, t := filepath.Join(dir, ephemeral.InstancesFile), time.Now().Add(-backdateBy)
-	// Only its owner can backdate PIDFile. If that fails, the snapshot must not look stale.
-	if _, err := os.Stat(instances); err == nil && os.Chtimes(filepath.Join(dir, PIDFile), t, t) == nil {
-		_ = os.Chtimes(instances, t, t)
-	}
-}
-
-func removeStaleSnapshots(dir string, pid *os.File) error {
-	// The change log that a server writes while running is valid only after a kill, when it is
-	// still newer than the pid file.
-	return errors.Join(removeIfOlder(filepath.Join(dir, ephemeral.InstancesFile), pid, backdateBy),
-		removeIfOlder(filepath.Join(dir, ephemeral.ChangesFile), pid, 1))
-}
-
-// removeIfOlder removes the file at path if it is at least minAge older than the pid file.
-func removeIfOlder(path string, pid *os.File, minAge time.Duration) error {
-	written, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	last, err := pid.Stat()
-	if err == nil && last.ModTime().Sub(written.ModTime()) >= minAge {
-		err = os.Remove(path)
-	}
-	return err
 }
 
 // ChangedSinceStart reports whether the configuration files were modified after the server started.
