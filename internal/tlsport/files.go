@@ -93,10 +93,6 @@ func (c *Certificates) reload() error {
 		c.config.Store(config)
 		c.fingerprint = fingerprint
 	}
-	if err == nil && c.files.trustsUnmarked() {
-		c.logger.Warn("trusting certificates that are not marked as trusted, unlike Java: add them with keytool -importcert",
-			"file", c.files.ClientCA)
-	}
 	return err
 }
 

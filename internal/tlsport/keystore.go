@@ -143,7 +143,7 @@ func trustedIn(data []byte, password string) ([]*x509.Certificate, error) {
 	if len(store.trusted)+len(store.keys) == 0 && len(store.unmarked) > 0 {
 		return nil, errors.New("its certificates are not marked as trusted, so Java ignores them too: add them with keytool -importcert")
 	}
-	certs := slices.Concat(store.trusted, store.trustedUnmarked())
+	certs := slices.Clone(store.trusted)
 	for _, k := range store.keys {
 		certs = append(certs, k.chain[:min(1, len(k.chain))]...)
 	}
@@ -151,23 +151,4 @@ func trustedIn(data []byte, password string) ([]*x509.Certificate, error) {
 		return nil, errors.New("it is empty")
 	}
 	return x509.ParseCertificates(slices.Concat(certs...))
-}
-
-// trustedUnmarked returns the certificates that are trusted only for compatibility with release
-// 0.2.0: those in a file with a key and no trusted entries, as openssl writes it.
-func (s *keyStore) trustedUnmarked() [][]byte {
-	if len(s.trusted) > 0 {
-		return nil
-	}
-	return s.unmarked
-}
-
-// trustsUnmarked reports whether the trust store has certificates that Java would not trust.
-func (f Files) trustsUnmarked() bool {
-	data, err := os.ReadFile(f.ClientCA)
-	if err != nil || f.AnyClient {
-		return false
-	}
-	store, err := parseKeyStore(data, f.ClientCAPassword)
-	return err == nil && len(store.trustedUnmarked()) > 0
 }

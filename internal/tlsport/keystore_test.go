@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,9 +33,6 @@ func TestStoresAreReadAsInJava(t *testing.T) {
 			if got := names(chain); err != nil || !slices.Equal(got, wantChain) {
 				t.Errorf("%s serves %q, %v", v, got, err)
 			}
-		}
-		if v[0] == "unordered.p12" {
-			continue // see TestUnmarkedCertificatesAreTrusted
 		}
 		trusted, err := trustedIn(data, v[1])
 		if got := slices.Compact(slices.Sorted(slices.Values(names(trusted)))); err != nil || !slices.Equal(got, wantTrusted) {
@@ -100,21 +96,6 @@ func TestStoreErrorsNameTheCause(t *testing.T) {
 			if _, err := parseKeyStore(data[:n], ""); err == nil {
 				t.Fatalf("%s is accepted with %d of %d bytes", name, n, len(data))
 			}
-		}
-	}
-}
-
-func TestUnmarkedCertificatesAreTrusted(t *testing.T) {
-	for name, warns := range map[string]bool{"unordered.p12": true, "trust.p12": false} {
-		var log strings.Builder
-		f := Files{KeyStore: "testdata/chain.p12", KeyStorePassword: "changeit", ClientCA: "testdata/" + name, ClientCAPassword: "changeit"}
-		_, err := Load(f, slog.New(slog.NewTextHandler(&log, nil)))
-		if err != nil || strings.Contains(log.String(), "not marked") != warns {
-			t.Errorf("%s: %v; log: %s", name, err, &log)
-		}
-		certs, err := trustedIn(fixture(t, name), "changeit")
-		if err != nil || certs[0].Subject.CommonName != "clients" || len(certs) > 2 { // not the issuers of the key
-			t.Errorf("%s: %d certificates, %v", name, len(certs), err)
 		}
 	}
 }
