@@ -265,7 +265,7 @@ func (r *request) createUser() error {
 }
 
 // createAccount creates a user with permissions, in one change. It has its own route because
-// Java nodes and release 0.2.0 would ignore a new parameter, and create the user without them.
+// Java nodes would ignore a new parameter, and create the user without them.
 func (r *request) createAccount() error {
 	name, password, list := r.springString("username"), r.springString("password"), r.springString("permissions")
 	if r.err != nil {

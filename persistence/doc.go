@@ -34,8 +34,8 @@
 //	namespaces  id                                         → namespace
 //
 // identity is namespace@@group@@service, port is decimal, and config is data id \x00 group \x00
-// namespace \x00. Configs are in the settings bucket because earlier releases ignore unknown keys
-// there, which allows a rolling upgrade. Every value is framed as
+// namespace \x00. Configs are in the settings bucket because a release ignores unknown keys
+// there, so that new kinds of data need no new version. Every value is framed as
 //
 //	byte 0      record version: 1
 //	byte 1..4   CRC-32C, big endian, of bucket \x00 key \x00 payload

@@ -13,14 +13,14 @@ import (
 // user of the same name. A token carries the two IDs that were current when it was issued.
 type Binding struct {
 	User string `json:"username"`
-	// Hash is a digest of the password hash that the IDs were stored for. Java nodes, release 0.2.0
+	// Hash is a digest of the password hash that the IDs were stored for. Java nodes
 	// and SQL change users without updating bindings. Their password change looks just like a new
 	// user of the same name, so it counts as one.
 	Hash       string `json:"hash"`
 	AccountID  string `json:"accountId"`  // changes when the user is created or deleted, or all its tokens end
 	PasswordID string `json:"passwordId"` // changes with the password
 
-	// Tokens of Java nodes and of release 0.2.0 have no IDs, only an expiry. Those that expire up to
+	// Tokens of Java nodes have no IDs, only an expiry. Those that expire up to
 	// these times, in Unix seconds, predate the respective ID.
 	AccountCutoff  int64 `json:"accountCutoff,omitempty"`
 	PasswordCutoff int64 `json:"passwordCutoff,omitempty"`

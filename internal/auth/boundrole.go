@@ -9,8 +9,7 @@ import (
 
 // A login replaces the roles of an [ExternalUser], except those that an administrator has bound. Each
 // of these has a marker: a second role of that user, without permissions. Markers fit Nacos's table and
-// backups as they are. A login at release 0.3.0 removes them together with the roles, so no marker is
-// left to make a role permanent that is claimed later.
+// backups as they are.
 
 const markerPrefix = "OIDC_bound_"
 

@@ -26,7 +26,7 @@ func TestBoundRoles(t *testing.T) {
 		"removed from all":         {nil, []Change{BindRole{dev}, RemoveRole{Role{Name: "dev"}}, AddRole{dev}}, "dev*"},
 		"deleted user":             {nil, []Change{BindRole{dev}, RemoveUser{Name: user}, login("dev")}, "dev*"},
 		"stored by 0.3.0":          {[]Role{dev, {AdminRole, user}}, []Change{login()}, ""},
-		"removed by 0.3.0 or SQL":  {[]Role{dev.marker()}, []Change{login("dev")}, "dev*"},
+		"removed by SQL":           {[]Role{dev.marker()}, []Change{login("dev")}, "dev*"},
 		"restored":                 {nil, []Change{AddRole{dev.marker()}, AddRole{dev}, AddRole{ops}, login()}, "dev"},
 		"the provider has markers": {[]Role{ops, ops.marker(), {dev.marker().Name, "x"}}, []Change{login("dev", dev.marker().Name)}, "dev* ops"},
 	} {

@@ -83,7 +83,7 @@ type Claims struct {
 	User    string
 	Expires time.Time
 
-	// The rest is empty in tokens of Java nodes and of release 0.2.0, which ignore it in ours.
+	// The rest is empty in tokens of Java nodes, which ignore it in ours.
 	AccountID, PasswordID string // see [Binding]
 	Admin                 bool   // the user was an administrator at the login
 }

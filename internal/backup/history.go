@@ -13,8 +13,7 @@ type History struct {
 	Group     string          `json:"group"`
 	DataID    string          `json:"dataId"`
 	Entries   []*HistoryEntry `json:"entries"`
-	// GrayEntries are the changes to gray releases. They have a field of their own, because 0.2.0
-	// would restore them as versions of the config. An object has only one of the two lists.
+	// GrayEntries are the changes to gray releases. An object has only one of the two lists.
 	GrayEntries []*HistoryEntry `json:"grayEntries,omitempty"`
 }
 
@@ -45,9 +44,7 @@ func (h *History) Key() configs.Key { return configs.NewKey(h.Namespace, h.Group
 // order.
 func HistoryID(k configs.Key, entry int64) string { return fmt.Sprintf("%s/%019d", k, entry) }
 
-// GrayHistoryID is like [HistoryID] for gray entries. It sorts before HistoryID(k, 0), which is
-// the ID that 0.2.0 computes for such an object: its backup command goes on with the config's own
-// entries, and does not loop.
+// GrayHistoryID is like [HistoryID] for gray entries. It sorts before HistoryID(k, 0).
 func GrayHistoryID(k configs.Key, entry int64) string { return fmt.Sprintf("%s/-%019d", k, entry) }
 
 func (h *History) id() string {

@@ -13,7 +13,7 @@ type Override struct {
 	Enabled bool
 
 	// An inherited field is one that the operator has not set, so the registration decides it. Its
-	// value above is a copy of the registration's, for 0.6.0, which applies both fields.
+	// value above is a copy of the registration's.
 	InheritsWeight  bool
 	InheritsEnabled bool
 

@@ -8,8 +8,8 @@ import (
 	"nactor/internal/sys/ipaddr"
 )
 
-// An instance is keyed by the text that its client registered, as in Nacos and in the store and
-// digests of 0.2.0. A request may spell that address differently, so the node that receives it
+// An instance is keyed by the text that its client registered, as in Nacos.
+// A request may spell that address differently, so the node that receives it
 // looks up the registered text. A retry of the command then names the same instance.
 
 // Respell returns cmd with its addresses spelled as the service's instances have them. A

@@ -75,8 +75,7 @@ func (r *Store) shrinkLog() error {
 	if err := r.checkSpace(2 * r.log.Size()); err != nil {
 		return err
 	}
-	// Steady writes keep the file below this limit. A burst of writes, or an older release, may
-	// have left a larger one.
+	// Steady writes keep the file below this limit. A burst of writes may have left a larger one.
 	return r.log.Shrink(3 * r.opt.SnapshotBytes)
 }
 

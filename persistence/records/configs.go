@@ -65,8 +65,7 @@ func (f *ConfigWatchers) NotifyConfigs(keys []configs.Key) {
 const (
 	configPrefix  = "config/"
 	HistoryPrefix = "history/"
-	// GrayHistoryPrefix hides the history of gray releases from 0.2.0, which would show its entries
-	// as versions of the config.
+	// GrayHistoryPrefix keeps the history of gray releases apart from the versions of the config.
 	GrayHistoryPrefix = "grayhistory/"
 	capacityPrefix    = "capacity/"
 )
@@ -120,7 +119,7 @@ type (
 		Use      string   `json:"use,omitempty"`
 		Effect   string   `json:"effect,omitempty"`
 		Schema   string   `json:"schema,omitempty"`
-		// Early builds of 0.1.0-dev ignore this field.
+
 		EncryptedDataKey string `json:"encryptedDataKey,omitempty"`
 		// DirectAt equals Modified if the version is direct. A flag would outlast its version, because
 		// 0.8.0 keeps unknown fields when it rewrites a record.
@@ -137,7 +136,7 @@ type (
 		IP       string `json:"ip,omitempty"`
 
 		EncryptedDataKey string `json:"encryptedDataKey,omitempty"`
-		// 0.2.0 neither writes nor reads these.
+		// Entries that 0.2.0 has stored lack these.
 		Variant string `json:"variant,omitempty"`
 		ExtInfo string `json:"extInfo,omitempty"`
 	}

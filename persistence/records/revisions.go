@@ -12,8 +12,7 @@ import (
 	"nactor/persistence/file"
 )
 
-// RevisionPrefix is the key prefix of all revisions in the settings bucket. The previous release
-// stores these records and ignores them.
+// RevisionPrefix is the key prefix of all revisions in the settings bucket.
 const RevisionPrefix = "revision/"
 
 const serviceRevisionPrefix = RevisionPrefix + "service/"

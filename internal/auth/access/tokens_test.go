@@ -9,7 +9,7 @@ import (
 	"nactor/internal/auth/authtest"
 )
 
-// unboundToken returns a token as Java nodes and release 0.2.0 issue it.
+// unboundToken returns a token as Java nodes issue it.
 func (r *fixture) unboundToken(t *testing.T, user string) []byte {
 	t.Helper()
 	secret, err := r.cfg.Secret()
@@ -85,7 +85,7 @@ func TestDemotionRevivesNoToken(t *testing.T) {
 	}
 }
 
-// Java nodes and release 0.2.0 change users, but not their bindings.
+// Java nodes change users, but not their bindings.
 func TestChangesWithoutRebinding(t *testing.T) {
 	r := start(t)
 	write := func(changes ...auth.Change) {
@@ -151,7 +151,7 @@ func TestOldTokenCannotSetThePassword(t *testing.T) {
 	r.change(t, owner.PasswordChange(r.user(t, "ann", "chosen")))
 }
 
-// A namesake that release 0.2.0 has deleted leaves no binding.
+// A namesake that a Java node has deleted leaves no binding.
 func TestUnboundTokensOfANewUser(t *testing.T) {
 	for _, restored := range []bool{false, true} {
 		r := start(t)

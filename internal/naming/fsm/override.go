@@ -92,8 +92,9 @@ func (t *step) adoptOverride(addr naming.Addr) {
 	}
 }
 
-// A node of 0.6.0 serves the stored values of inherited fields, so they are refreshed when the
-// registration changes. A tick does that, because a registration must not wait for the store.
+// An override stores a copy of the values that it inherits, and may have guesses. A new registration
+// can outdate both, so the override is then refreshed. A registration must not wait for the store,
+// so a tick does that.
 
 // refreshRetry is how long a refresh yields to a pending write, which it could otherwise undo.
 const refreshRetry = 100 * time.Millisecond

@@ -85,7 +85,7 @@ func TestOverrideHoldsOnlyWhatWasSet(t *testing.T) {
 					do(naming.Tick{})
 				}
 				if stored != nil && (app{stored.Weight, stored.Enabled}) != tt.want {
-					t.Errorf("0.6.0 would serve %+v, want %+v", stored, tt.want)
+					t.Errorf("stored %+v, want %+v", stored, tt.want)
 				}
 			})
 		}

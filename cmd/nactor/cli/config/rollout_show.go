@@ -63,7 +63,8 @@ func (s *rolloutScope) show(cmd *cobra.Command, r rollout.Status) error {
 		}
 	})
 	label, before := "before", detail.BaseContent
-	if current != nil && r.State == rollout.Proposed {
+	baseIsGone := r.State.Active() && before == "" // the history no longer has it
+	if current != nil && (r.State == rollout.Proposed || baseIsGone) {
 		label, before = "current", current.Content
 	}
 	if err != nil || s.JSON || before == "" || detail.Content == "" {

@@ -39,7 +39,7 @@
 {{- end }}
 
 {{- if eq $old 0 }}
-  {{- /* Any of the pods may have kept its vote when all stopped. The member list is that of 0.4.0. */}}
+  {{- /* Any of the pods may have kept its vote when all stopped. A StatefulSet that 0.4.0 has left stores their number in NACOS_SERVERS. */}}
   {{- $before := dig "data" "replicas" 0 (lookup "v1" "ConfigMap" $.Release.Namespace (printf "%s-nodes" $name)) | int }}
   {{- range $container.env }}{{ if eq .name "NACOS_SERVERS" }}{{ $before = len (splitList " " .value) }}{{ end }}{{ end }}
   {{- if lt $new $before }}
