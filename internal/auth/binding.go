@@ -160,7 +160,7 @@ func (c Rebind) apply(t *Tables) error {
 			b.AccountID, b.AccountCutoff = digest(name, c.Nonce), max(b.AccountCutoff, cutoff)
 		}
 		if b != old.binding {
-			c.store(t, b)
+			t.storeBinding(b)
 		}
 	}
 	for name, created := range after.members {
@@ -173,7 +173,7 @@ func (c Rebind) apply(t *Tables) error {
 			case !create.Restored: // a namesake may have been deleted without a binding
 				b.AccountCutoff = max(b.AccountCutoff, cutoff-clockSkew)
 			}
-			c.store(t, b)
+			t.storeBinding(b)
 		}
 	}
 	// A deleted user's binding stays until the user's last token has expired. Those of OpenID Connect
@@ -184,11 +184,7 @@ func (c Rebind) apply(t *Tables) error {
 	return nil
 }
 
-// store replaces a user's binding.
-func (c Rebind) store(t *Tables, b Binding) {
+// storeBinding replaces a user's binding.
+func (t *Tables) storeBinding(b Binding) {
 	t.Bindings = append(slices.DeleteFunc(t.Bindings, func(old Binding) bool { return old.User == b.User }), b)
-	// Release 0.2.0 dates no token before Since, so its next one is past the cutoff even within this second.
-	if i := t.user(b.User); i >= 0 && max(b.AccountCutoff, b.PasswordCutoff) >= c.Now.Add(c.TTL).Unix() {
-		t.Users[i].Since = max(t.Users[i].Since, c.Now.Unix()+1)
-	}
 }

@@ -285,11 +285,8 @@ func (c *Control) issue(caller Caller, from netip.Addr) (Session, error) {
 			secret = key
 		}
 	}
-	user, _ := caller.accounts.User(caller.Name)
-	// Release 0.2.0 rejects a token that predates the password, which a node with a faster clock may have set.
-	issued := time.Unix(max(c.cfg.Now().Unix(), user.Since), 0)
 	c.cfg.Audit.Info("signed in", "user", caller.Name, "from", from)
-	return Session{caller.Name, secret.Sign(caller.accounts.Claims(caller.Name, issued.Add(c.cfg.TTL))), c.cfg.TTL, caller.Admin()}, nil
+	return Session{caller.Name, secret.Sign(caller.accounts.Claims(caller.Name, c.cfg.Now().Add(c.cfg.TTL))), c.cfg.TTL, caller.Admin()}, nil
 }
 
 func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Caller, err error) {
