@@ -132,6 +132,8 @@ func SnapshotInstances(src io.Reader) (map[naming.Key][]*naming.Instance, error)
 func readServices(src io.Reader, now func() naming.Instant, merge func(naming.Key, []naming.Registration)) (int, error) {
 	in := bufio.NewReader(src)
 	var entry bytes.Buffer
+	unpublished := unpublished{}
+	defer unpublished.publish(merge)
 	for n := 0; ; n++ {
 		if err := readEntry(in, &entry); errors.Is(err, io.EOF) {
 			return n, nil
@@ -142,7 +144,7 @@ func readServices(src io.Reader, now func() naming.Instant, merge func(naming.Ke
 		if err != nil {
 			return n, fmt.Errorf("read the instances of service %d: %w", n+1, err)
 		}
-		merge(key, all)
+		merge(key, unpublished.take(key, all))
 	}
 }
 

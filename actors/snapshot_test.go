@@ -20,9 +20,12 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before := actorstest.Start(t, actors.Config{}, nil)
 		beats, abandoned, connected := instance(1, true), instance(2, true), instance(3, true)
-		connected.Client = &naming.Client{ID: "c1", Node: before.Table.Process()}
+		p := naming.NewPublication(&naming.Client{ID: "c1", Node: before.Table.Process()}, before.NewVersion(), []*naming.Instance{connected})
+		if _, err := before.Do(t.Context(), named(0), naming.Publish{Publication: p}); err != nil {
+			t.Fatal(err)
+		}
 		gone, persistent := instance(4, true), instance(5, false)
-		for _, in := range []*naming.Instance{beats, abandoned, connected, gone, persistent} {
+		for _, in := range []*naming.Instance{beats, abandoned, gone, persistent} {
 			if _, err := before.Do(t.Context(), named(0), naming.Register{Instance: in}); err != nil {
 				t.Fatal(err)
 			}
@@ -185,4 +188,20 @@ func TestSnapshotKeepsTheGracePeriod(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A snapshot of 0.2.0 has a registration for each instance of a connection.
+func TestRegistrationsOfAConnectionLoadAsAPublication(t *testing.T) {
+	var all []naming.Registration
+	for i := range 3 {
+		in := instance(1+i, true)
+		in.Client, in.Version, in.HealthTime = &naming.Client{ID: "c", Node: "a"}, naming.Version{Time: 1}, 1
+		all = append(all, in.Registration())
+	}
+	removed := naming.Registration{Addr: all[2].Addr, Ephemeral: true, Version: naming.Version{Time: 2}, Health: naming.Expired, HealthTime: 2}
+	file := append(actors.SnapshotEntry(named(0), all), actors.SnapshotEntry(named(0), []naming.Registration{removed})...)
+	loaded, err := actors.SnapshotInstances(bytes.NewReader(file))
+	if got := loaded[named(0)]; err != nil || len(got) != 2 || !got[0].Published() || !got[1].Published() {
+		t.Errorf("got %v and the error %v, want the two instances that were not removed, published", got, err)
+	}
 }

@@ -102,10 +102,13 @@ func instance(i int) *naming.Instance {
 func (n node) register(t *testing.T, i int, process, connection string) {
 	t.Helper()
 	in := instance(i)
-	if connection != "" {
-		in.Client = &naming.Client{ID: connection, Node: process}
+	var cmd naming.Command = naming.Register{Instance: in}
+	if client := (&naming.Client{ID: connection, Node: process}); client.IsMirror() {
+		in.Client = client
+	} else if connection != "" {
+		cmd = naming.Publish{Publication: naming.NewPublication(client, n.NewVersion(), []*naming.Instance{in})}
 	}
-	if _, err := n.Do(t.Context(), key(1), naming.Register{Instance: in}); err != nil {
+	if _, err := n.Do(t.Context(), key(1), cmd); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -325,8 +328,8 @@ func TestConnection(t *testing.T) {
 		},
 		"active and passivated grains notice a lost node": func(t *testing.T, n node) {
 			passivated := instance(1)
-			passivated.Client = &naming.Client{ID: "d1", Node: "b1"}
-			if _, err := n.Do(t.Context(), key(2), naming.Register{Instance: passivated}); err != nil {
+			p := naming.NewPublication(&naming.Client{ID: "d1", Node: "b1"}, n.NewVersion(), []*naming.Instance{passivated})
+			if _, err := n.Do(t.Context(), key(2), naming.Publish{Publication: p}); err != nil {
 				t.Fatal(err)
 			}
 			n.register(t, 1, "b1", "d1")

@@ -20,7 +20,7 @@ func (c *Clients) sweep(ctx context.Context, from, to int) {
 		for _, v := range c.cfg.Views.Connected(p) {
 			for _, in := range v.All() {
 				// One instance stands for its publication. A bridge removes its own instances.
-				if in.Client != nil && in.Ordinal <= 1 && in.Client.Node == process && !in.Client.IsMirror() {
+				if in.Ordinal == 1 && in.Client.Node == process && !in.Client.IsMirror() {
 					c.sweepInstance(ctx, v, in)
 				}
 			}
@@ -40,11 +40,9 @@ func (c *Clients) sweepInstance(ctx context.Context, v *naming.View, in *naming.
 	c.sweepAgain(v.Key) // until the instance is gone
 	var cmd naming.Command
 	switch p := v.Publications.Find(in.Client); {
-	case !detached && in.Published():
-		cmd = naming.Publish{Publication: p.Withdrawal(), Closed: true}
 	case !detached:
-		cmd = naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: in.Client.ID}
-	case in.Published() && !p.Detached:
+		cmd = naming.Publish{Publication: p.Withdrawal(), Closed: true}
+	case !p.Detached:
 		cmd = naming.Publish{Publication: p.Detach()}
 	default:
 		return

@@ -413,7 +413,7 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 		clock = listed.Clock // the grain reads it, and may not have seen this registration yet
 	}
 	if clock != nil && r.Health != naming.Healthy && visible.Client == nil { // for the next owner
-		// A snapshot of 0.2.0 does not say since when.
+		// A snapshot that 0.2.0 has stored does not say since when.
 		clock.ResetTimeout(max(clock.TimeoutStart(), cmp.Or(r.SilentSince, m.now.Add(-naming.DeleteTimeout(visible.Metadata)/2))))
 	}
 	unsaved := !r.Ephemeral && listed.Unsaved == (listed.Healthy == healthy)

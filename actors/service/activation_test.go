@@ -83,7 +83,7 @@ func TestHeartbeatsAndQueriesActivateNothing(t *testing.T) {
 		r := start(t, true)
 		r.useLayout(naming.Layout{Serves: naming.V2, DoubleWrite: true})
 		connected := instance(2, true)
-		connected.Client = &naming.Client{ID: "c", Node: "b"}
+		connected.Client = naming.MirrorClient("b")
 		r.do(naming.Register{Instance: instance(1, true)})
 		r.do(naming.Register{Instance: connected})
 		spawned := r.activations()

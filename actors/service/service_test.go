@@ -496,15 +496,14 @@ func TestDeregisteredBesideAConnection(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, false)
 		in := instance(1, true)
-		in.Client = &naming.Client{ID: "c", Node: "b"}
-		r.do(naming.Register{Instance: in})
-		published := len(r.published)
+		p := naming.NewPublication(&naming.Client{ID: "c", Node: "b"}, naming.Version{Time: 1}, []*naming.Instance{in})
+		r.do(naming.Publish{Publication: p})
 		r.do(naming.Register{Instance: instance(1, true)})
 		r.do(naming.Deregister{Addr: in.Addr(), Ephemeral: true})
-		if r.listed() != 1 || len(r.published) != published {
-			t.Errorf("%d instances are listed, replicated %v", r.listed(), r.published[published:])
+		if r.listed() != 1 {
+			t.Errorf("%d instances are listed", r.listed())
 		}
-		r.do(naming.Deregister{Addr: in.Addr(), Ephemeral: true, Client: "c"})
+		r.do(naming.Publish{Publication: p.Withdrawal(), Closed: true})
 		if r.listed() != 0 {
 			t.Error("the instance is listed after its connection closed")
 		}

@@ -12,14 +12,14 @@ import (
 )
 
 // The supervisor restarts a grain under the same PID. The grain keeps its instances and their
-// timeouts. It also keeps an HTTP registration that is shadowed by a connection's at the same
+// timeouts. It also keeps a mirrored registration that is shadowed by the application's at the same
 // address, which no replica has.
 func TestSupervisorRestartsAGrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := start(t, true)
-		connected := instance(2, true)
-		connected.Client = &naming.Client{ID: "c", Node: "b"}
-		for _, in := range []*naming.Instance{instance(1, true), connected, instance(2, true)} {
+		mirrored := instance(2, true)
+		mirrored.Client = naming.MirrorClient("b")
+		for _, in := range []*naming.Instance{instance(1, true), mirrored, instance(2, true)} {
 			r.do(naming.Register{Instance: in})
 		}
 		before := r.inspect()
@@ -30,7 +30,7 @@ func TestSupervisorRestartsAGrain(t *testing.T) {
 		if after := r.inspect(); after.PID != before.PID || before.Restarts != 0 || after.Restarts != 1 || after.V2 != 2 {
 			t.Errorf("before: %+v\nafter: %+v", before, after)
 		}
-		r.do(naming.Deregister{Addr: connected.Addr(), Ephemeral: true, Client: "c"})
+		r.do(naming.Deregister{Addr: mirrored.Addr(), Ephemeral: true})
 		if r.listed() != 2 {
 			t.Error("the shadowed registration is lost")
 		}

@@ -14,7 +14,7 @@ type Checkpoint struct {
 // extraState is the part of a [State] that is not in its view.
 type extraState struct {
 	overrides    map[naming.Addr]override
-	standbys     map[naming.Addr]standbys
+	standbys     map[naming.Addr]*naming.Instance
 	deregistered map[naming.Addr]naming.Version
 }
 

@@ -32,7 +32,7 @@ func TestCheckpointIsInvisible(t *testing.T) {
 			stepPassivated(cmd())
 		}
 		ip := rapid.SampledFrom([]string{"1.1.1.1", "2.2.2.2"})
-		client := rapid.SampledFrom([]*naming.Client{nil, nil, {ID: "c", Node: "n"}, naming.MirrorClient("n")})
+		client := rapid.SampledFrom([]*naming.Client{nil, nil, naming.MirrorClient("n")})
 		t.Repeat(map[string]func(*rapid.T){
 			"register": func(t *rapid.T) {
 				in := inst(ip.Draw(t, "ip"), rapid.IntRange(0, 9).Draw(t, "kind") > 0)

@@ -7,23 +7,17 @@ import (
 	"nactor/internal/naming"
 )
 
-// When an application switches client libraries, a heartbeat client and a connection briefly
-// register the same address. Each registration lasts until its own client ends it, whatever the
-// other does.
+// During a migration, a heartbeat client and a bridge register the same address. Each
+// registration lasts until its own client ends it, whatever the other does.
 func TestAddressWithSeveralClients(t *testing.T) {
-	connection := &naming.Client{ID: "c", Node: "here"}
 	addr := inst("1.1.1.1", true).Addr()
 	register := func(client *naming.Client, note string) naming.Command {
 		in := inst("1.1.1.1", true)
 		in.Client, in.Metadata = client, md("note", note)
 		return naming.Register{Instance: in}
 	}
-	registerConn, registerHTTP := register(connection, "connection"), register(nil, "heartbeats")
+	registerHTTP := register(nil, "heartbeats")
 	deregisterHTTP := naming.Deregister{Addr: addr, Ephemeral: true}
-	closeConn := naming.Deregister{Addr: addr, Ephemeral: true, Client: connection.ID}
-	beat := naming.Beat{Addr: addr}
-	second := &naming.Client{ID: "d", Node: "here"}
-	registerConn2, closeConn2 := register(second, "second"), naming.Deregister{Addr: addr, Ephemeral: true, Client: second.ID}
 	bridge := naming.MirrorClient("here")
 	registerMirror, deregisterMirror, tick := register(bridge, "bridge"), naming.Deregister{Addr: addr, Ephemeral: true, Client: bridge.ID}, naming.Tick{}
 	for _, tt := range []struct {
@@ -31,26 +25,12 @@ func TestAddressWithSeveralClients(t *testing.T) {
 		steps []naming.Command // 7 s apart
 		want  string           // whose instance is listed, or ""
 	}{
-		{"upgrade to 2.x", []naming.Command{registerHTTP, registerConn, deregisterHTTP}, "connection"},
-		{"upgrade to 2.x, and the old client registers again", []naming.Command{registerHTTP, registerConn, registerHTTP, deregisterHTTP}, "connection"},
-		{"downgrade to 1.x", []naming.Command{registerConn, registerHTTP, beat, closeConn}, "heartbeats"},
-		{"downgrade to 1.x, but heartbeats have timed out", []naming.Command{registerConn, registerHTTP, naming.Tick{}, naming.Tick{}, closeConn}, ""},
-		{"both stay", []naming.Command{registerHTTP, registerConn, beat}, "connection"},
-		{"both deregister", []naming.Command{registerHTTP, registerConn, deregisterHTTP, closeConn}, ""},
-		{"both deregister, the connection first", []naming.Command{registerHTTP, registerConn, closeConn, deregisterHTTP}, ""},
-		{"of two connections the first ends", []naming.Command{registerConn, registerConn2, closeConn}, "second"},
-		{"of two connections the second ends", []naming.Command{registerConn, registerConn2, closeConn2}, "connection"},
-		{"both connections end", []naming.Command{registerConn, registerConn2, closeConn, closeConn2}, ""},
-		{"both connections end, the second first", []naming.Command{registerConn, registerConn2, closeConn2, closeConn}, ""},
 		{"migration from another registry", []naming.Command{registerMirror, registerHTTP}, "heartbeats"},
 		{"finished migration", []naming.Command{registerMirror, registerHTTP, deregisterMirror}, "heartbeats"},
-		{"migration with a connection", []naming.Command{registerMirror, registerConn, registerMirror}, "connection"},
 		{"rollback to another registry", []naming.Command{registerHTTP, registerMirror, deregisterHTTP}, "bridge"},
-		{"rollback with a connection", []naming.Command{registerConn, registerMirror, closeConn}, "bridge"},
 		{"rollback without a local deregistration", []naming.Command{registerHTTP, registerMirror, tick, tick, tick, tick, tick}, "bridge"},
 		{"deregistered locally, alive remotely", []naming.Command{registerMirror, deregisterHTTP}, "bridge"},
 		{"unhealthy locally, and the bridge reports it alive remotely", []naming.Command{registerHTTP, registerMirror, tick, tick, registerMirror}, "bridge"},
-		{"three registrations and two deregistrations", []naming.Command{registerHTTP, registerConn, registerMirror, closeConn, deregisterHTTP}, "bridge"},
 		{"deregistered on both sides", []naming.Command{registerHTTP, registerMirror, deregisterHTTP, deregisterMirror}, ""},
 		{"deregistered remotely first", []naming.Command{registerHTTP, registerMirror, deregisterMirror, deregisterHTTP}, ""},
 	} {
@@ -77,52 +57,13 @@ func TestAddressWithSeveralClients(t *testing.T) {
 	}
 }
 
-func TestLiveConnectionNeedsNoTimer(t *testing.T) {
+func TestLiveBridgeNeedsNoTimer(t *testing.T) {
 	s, in := New(naming.V2, key), inst("1.1.1.1", true)
-	in.Client = &naming.Client{ID: "c", Node: "here"}
+	in.Client = naming.MirrorClient("here")
 	for _, cmd := range []naming.Command{naming.Register{Instance: in}, naming.Tick{}} {
 		s.Step(at(0), cmd)
 		if due, ok := s.Deadline(); ok || s.Len() != 1 {
 			t.Errorf("after %T: %d instances, a tick is due at %v", cmd, s.Len(), due)
-		}
-	}
-}
-
-// The connection's process is gone, but its instance is still listed. A heartbeat client at the
-// same address acts as if it were the only one.
-func TestAddressOfALostConnection(t *testing.T) {
-	connected := inst("1.1.1.1", true)
-	connected.Client = &naming.Client{ID: "c", Node: "gone"}
-	addr := connected.Addr()
-	for _, model := range both {
-		begin := func() (*State, func(time.Duration, naming.Command)) {
-			s := New(model, key)
-			alive := true
-			do := func(d time.Duration, cmd naming.Command) {
-				env := at(d)
-				env.ProcessAlive = func(string) bool { return alive }
-				if e := s.Step(env, cmd); e.Err != nil {
-					t.Fatal(e.Err)
-				}
-			}
-			copied := *connected
-			do(0, naming.Register{Instance: &copied})
-			do(0, naming.Register{Instance: inst("1.1.1.1", true)})
-			alive = false
-			return s, do
-		}
-		s, do := begin()
-		do(time.Second, naming.Deregister{Addr: addr, Ephemeral: true})
-		if s.Len() != 0 {
-			t.Errorf("%v: the instance is still listed after its client deregistered it", model)
-		}
-		s, do = begin()
-		s.standbys = nil // another owner took over
-		for d := time.Second; d < 2*naming.ConnectionGrace; d += 5 * time.Second {
-			do(d, naming.Beat{Addr: addr, Instance: inst("1.1.1.1", true)})
-			if do(d+4*time.Second, naming.Tick{}); s.Len() != 1 {
-				t.Errorf("%v: the instance is not listed after %v despite heartbeats", model, d+4*time.Second)
-			}
 		}
 	}
 }
@@ -203,20 +144,6 @@ func TestSyncDropsStandbysOfRemovedInstance(t *testing.T) {
 	s.Step(at(time.Second), naming.Register{Instance: inst("1.1.1.1", true)})
 	if s.Step(at(time.Second), naming.Deregister{Addr: addr, Ephemeral: true}); s.Len() != 0 {
 		t.Errorf("still listed: %+v", s.Instances()[0])
-	}
-}
-
-// A timeout in an operator's override also applies when a standby takes over from a connection.
-func TestStandbyUsesOverriddenTimeout(t *testing.T) {
-	s := New(naming.V2, key)
-	connected := inst("1.1.1.1", true)
-	connected.Client = &naming.Client{ID: "c", Node: "here"}
-	addr := connected.Addr()
-	s.Step(at(0), naming.Register{Instance: connected})
-	s.Step(at(0), naming.Update{Addr: addr, Ephemeral: true, Override: naming.Override{Weight: 1, Enabled: true, Metadata: md(naming.MetaBeatTimeout, "60000", naming.MetaDeleteTimeout, "90000")}})
-	s.Step(at(0), naming.Register{Instance: inst("1.1.1.1", true)})
-	if s.Step(at(40*time.Second), naming.Deregister{Addr: addr, Ephemeral: true, Client: "c"}); s.Len() != 1 {
-		t.Error("removed 40 s after its last heartbeat, but its timeout is 60 s")
 	}
 }
 

@@ -14,7 +14,8 @@ func (t *step) publish(p *naming.Publication, named *naming.Addr) {
 		return
 	}
 	if added := t.added(old, p); added > 0 {
-		if t.Err = t.env.Rules.Admit(t.key, len(t.instances)+added-1); t.Err != nil {
+		t.Err = t.env.Rules.Admit(t.key, len(t.instances)+added-1)
+		if t.Err != nil {
 			return
 		}
 	}
@@ -24,7 +25,6 @@ func (t *step) publish(p *naming.Publication, named *naming.Addr) {
 	}
 	if named != nil {
 		t.endOrphans(*named, p.Version)
-		t.endLostRegistration(*named)
 	}
 	for _, pub := range [...]*naming.Publication{old, p} {
 		for i := 0; pub != nil && i < len(pub.Instances); i++ {
@@ -34,7 +34,6 @@ func (t *step) publish(p *naming.Publication, named *naming.Addr) {
 					continue
 				}
 				t.endOrphans(in.Addr(), p.Version)
-				t.endLostRegistration(in.Addr())
 			}
 		}
 	}
@@ -160,14 +159,6 @@ func (t *step) supersededOrphans() (out []*naming.Instance) {
 		}
 	}
 	return out
-}
-
-// endLostRegistration is endOrphans for an instance that a connection to a lost node registered by
-// address.
-func (t *step) endLostRegistration(a naming.Addr) {
-	if i := t.find(a, true); i >= 0 && rank(t.instances[i].Client) == rankConnection && !t.connected(t.instances[i]) {
-		t.deregisterListed(i)
-	}
 }
 
 func (t *step) emitPublication(p *naming.Publication) {

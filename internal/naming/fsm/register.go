@@ -29,7 +29,8 @@ func (t *step) register(in *naming.Instance) {
 			t.env.Version = naming.Version{} // order does not matter between a client and a bridge
 		}
 	} else if !hidden {
-		if t.Err = t.env.Rules.Admit(t.key, len(t.instances)); t.Err != nil {
+		t.Err = t.env.Rules.Admit(t.key, len(t.instances))
+		if t.Err != nil {
 			return
 		}
 	}
@@ -82,79 +83,36 @@ func (t *step) register(in *naming.Instance) {
 	}
 }
 
-// Several clients may register the same address. For example, an application switches client
-// libraries and both processes briefly run, or it migrates from another registry that is bridged to
-// this one. Only one registration is listed and replicated: a connection's wins over a heartbeat
-// client's, which wins over a mirrored one. The owner keeps one registration of each other rank as
-// a standby. Connections publish (publish.go), and their instances hide whatever is registered here.
-// Their registrations by address come from a snapshot of 0.2.0.
-
-// Client ranks. The highest-ranking registration of an address is listed.
-const (
-	rankMirror = iota
-	rankHeartbeat
-	rankConnection
-)
-
-func rank(c *naming.Client) int {
-	switch {
-	case c.IsMirror():
-		return rankMirror
-	case c == nil:
-		return rankHeartbeat
-	}
-	return rankConnection
-}
-
-// isStandbyFor reports whether c's registration takes over when that of listed ends: c has a lower
-// rank, or they are different connections.
-func isStandbyFor(c, listed *naming.Client) bool {
-	return rank(c) < rank(listed) || rank(c) == rank(listed) && rank(c) == rankConnection && c.ID != listed.ID
-}
+// An application that migrates from a bridged registry is registered twice at one address: by itself,
+// and by the bridge, which mirrors it. Only one registration is listed and replicated, and the
+// application's wins. The owner keeps the mirrored registration as a standby. Connections publish
+// (publish.go), and their instances hide whatever is registered here.
 
 // arbitrate decides between a new registration and old, the one listed at its address (nil if
 // none), and gives the new one its clock. It reports whether the new one became a standby.
 func (t *step) arbitrate(old, in *naming.Instance) (standby bool) {
-	switch {
-	case old == nil || rank(in.Client) >= rank(old.Client):
-	case in.Client.IsMirror(): // a bridge registers again if the instance is unhealthy locally but alive remotely
-		standby = old.Client != nil || old.Healthy || !in.Healthy
-	default:
-		standby = t.connected(old)
-	}
 	if old != nil && (old.Client == nil) == (in.Client == nil) {
 		in.Clock = old.Clock
 	} else {
 		in.Clock = &naming.BeatClock{}
 	}
 	in.Clock.RecordBeat(t.env.Now)
-	if standby {
-		t.addStandby(old.Addr(), in)
-	} else if old != nil && isStandbyFor(old.Client, in.Client) {
+	switch {
+	case old == nil || old.Client.IsMirror() == in.Client.IsMirror():
+	case old.Client.IsMirror():
 		t.addStandby(in.Addr(), old)
+	case old.Healthy || !in.Healthy: // otherwise the instance is unhealthy locally but alive remotely
+		t.addStandby(old.Addr(), in)
+		return true
 	}
-	return standby
+	return false
 }
 
-// standbys are the unlisted registrations of an address, indexed by client rank.
-type standbys [rankConnection + 1]*naming.Instance
-
-// addStandby makes in a standby, replacing any of the same rank.
-func (t *step) addStandby(addr naming.Addr, in *naming.Instance) {
-	t.setStandby(addr, rank(in.Client), in)
-}
-
-func (t *step) setStandby(addr naming.Addr, rank int, in *naming.Instance) {
-	w := t.standbys[addr]
-	w[rank] = in
-	if w == (standbys{}) {
-		delete(t.standbys, addr)
-		return
-	}
+func (t *step) addStandby(addr naming.Addr, mirrored *naming.Instance) {
 	if t.standbys == nil {
-		t.standbys = map[naming.Addr]standbys{}
+		t.standbys = map[naming.Addr]*naming.Instance{}
 	}
-	t.standbys[addr] = w
+	t.standbys[addr] = mirrored
 }
 
 // connected reports whether an instance was registered over a connection whose process is alive.
@@ -162,48 +120,26 @@ func (t *step) connected(in *naming.Instance) bool {
 	return in.Client != nil && (t.env.ProcessAlive == nil || t.env.ProcessAlive(in.Client.Node))
 }
 
-// promoteStandby replaces instance i with its highest-ranking live standby. It returns false if
-// there is none.
+// promoteStandby replaces instance i with its standby. It returns false if there is none, or if the
+// process of its bridge is lost.
 func (t *step) promoteStandby(i int) bool {
 	listed := t.instances[i]
 	addr := listed.Addr()
-	for rank := rankConnection; rank >= rankMirror; rank-- {
-		next := t.standbys[addr][rank]
-		if next == nil {
-			continue
-		}
-		t.setStandby(addr, rank, nil)
-		if isStandbyFor(next.Client, listed.Client) && t.promote(i, addr, next) {
-			return true
-		}
+	next := t.standbys[addr]
+	delete(t.standbys, addr)
+	if next == nil || listed.Client.IsMirror() || !t.connected(next) {
+		return false
 	}
-	return false
-}
-
-// promote replaces instance i with next, provided that next still sends heartbeats or its
-// connection's process is alive.
-func (t *step) promote(i int, addr naming.Addr, next *naming.Instance) bool {
 	in := *next.Base()
-	in.Clock, in.Cluster, in.Healthy = next.Clock, addr.Cluster, next.Client == nil || next.Healthy
+	in.Clock, in.Cluster, in.Healthy = &naming.BeatClock{}, addr.Cluster, next.Healthy
+	in.Clock.RecordBeat(t.env.Now)
+	t.setVersion(&in)
 	visible := &in
 	if t.model != naming.V1 {
 		visible = t.overrideAt(addr).Apply(visible)
 	}
-	alive := t.connected(next)
-	if next.Client == nil {
-		timeout := min(t.env.Rules.BeatTimeout(visible.Metadata), t.env.Rules.DeleteTimeout(visible.Metadata))
-		alive = t.env.Now.Since(in.Clock.TimeoutStart()) < timeout
-	}
-	if !alive {
-		return false
-	}
-	if next.Client != nil { // its process is alive
-		in.Clock = &naming.BeatClock{}
-		in.Clock.RecordBeat(t.env.Now)
-	}
-	t.setVersion(&in)
 	visible.Version, visible.HealthTime, visible.Late = in.Version, in.HealthTime, false
-	t.emitChange(naming.InstanceRegistered, t.instances[i], visible)
+	t.emitChange(naming.InstanceRegistered, listed, visible)
 	t.instances[i] = visible
 	t.scheduleCheck(visible, in.Clock.TimeoutStart())
 	return true
@@ -224,17 +160,15 @@ func (t *step) deregister(c naming.Deregister) {
 // deregisterInstance removes instance i, unless c is older or comes from another client.
 func (t *step) deregisterInstance(i int, c naming.Deregister) {
 	in := t.instances[i]
-	if !in.Ephemeral { // standbys at this address belong to the ephemeral counterpart
+	if !in.Ephemeral { // a standby at this address belongs to the ephemeral counterpart
 		if in.Client.Matches(c.Client) && !t.stale(in) {
 			t.remove(i)
 			t.emit(naming.InstanceDeregistered, in)
 		}
 		return
 	}
-	for rank, next := range t.standbys[in.Addr()] {
-		if next != nil && !t.stale(next) && (next.Client == nil) == (c.Client == "") && next.Client.Matches(c.Client) {
-			t.setStandby(in.Addr(), rank, nil)
-		}
+	if next := t.standbys[in.Addr()]; next != nil && !t.stale(next) && next.Client.ID == c.Client {
+		delete(t.standbys, in.Addr())
 	}
 	if t.stale(in) || c.Client == "" && t.connected(in) {
 		return
@@ -246,16 +180,16 @@ func (t *step) deregisterInstance(i int, c naming.Deregister) {
 
 // deregisterListed removes ephemeral instance i, or replaces it with a standby.
 func (t *step) deregisterListed(i int) {
-	switch in := t.instances[i]; {
-	case !t.promoteStandby(i):
+	in := t.instances[i]
+	if !t.promoteStandby(i) {
 		t.remove(i)
 		t.emit(naming.InstanceDeregistered, in)
-	case t.instances[i].Client.IsMirror():
-		if t.deregistered == nil {
-			t.deregistered = map[naming.Addr]naming.Version{}
-		}
-		t.deregistered[in.Addr()] = t.env.Version
+		return
 	}
+	if t.deregistered == nil {
+		t.deregistered = map[naming.Addr]naming.Version{}
+	}
+	t.deregistered[in.Addr()] = t.env.Version
 }
 
 // remove deletes instance i. Its override is kept until the TTL ends.
@@ -298,22 +232,10 @@ func (t *step) beat(c naming.Beat) {
 	in := t.instances[i]
 	t.Result.Known = true
 	t.Result.Interval = naming.BeatInterval(in.Metadata)
-	if !in.Ephemeral {
+	if !in.Ephemeral || in.Client != nil {
 		return
 	}
 	at := t.env.Now.Add(-c.Ago)
-	if in.Client != nil {
-		next := t.standbys[in.Addr()][rankHeartbeat]
-		if next == nil && c.Instance != nil && c.Instance.Ephemeral {
-			next = c.Instance
-			next.Clock = &naming.BeatClock{}
-			t.addStandby(in.Addr(), next)
-		}
-		if next != nil {
-			next.Clock.RecordBeat(at)
-		}
-		return
-	}
 	t.Overdue = in.Clock.Receive(at, t.env.Rules.BeatTimeout(in.Metadata))
 	if !in.Healthy && c.Ago < t.env.Rules.BeatTimeout(in.Metadata) {
 		t.toggleHealth(i)

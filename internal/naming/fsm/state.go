@@ -24,7 +24,7 @@ type State struct {
 
 	// standbys are the unlisted registrations of listed addresses; see register.go for the ranking.
 	// They are not replicated.
-	standbys map[naming.Addr]standbys
+	standbys map[naming.Addr]*naming.Instance
 	// deregistered has the version of each deregistration after which a mirrored instance took
 	// over.
 	deregistered map[naming.Addr]naming.Version
@@ -135,7 +135,7 @@ func (s *State) Sync(now naming.Instant, view *naming.View) {
 		}
 		s.overrides[addr] = override{Override: o, orphaned: len(s.at(addr)) == 0, loaded: prev.loaded, since: prev.since}
 	}
-	maps.DeleteFunc(s.standbys, func(a naming.Addr, _ standbys) bool { return !s.Has(a) })
+	maps.DeleteFunc(s.standbys, func(a naming.Addr, _ *naming.Instance) bool { return !s.Has(a) })
 	maps.DeleteFunc(s.deregistered, func(a naming.Addr, _ naming.Version) bool { return !s.Has(a) })
 	s.scheduleTick(now)
 }

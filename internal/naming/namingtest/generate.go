@@ -104,9 +104,8 @@ func Instances(addrs *rapid.Generator[naming.Addr]) *rapid.Generator[*naming.Ins
 	})
 }
 
-// connections are the clients to choose from; nil is a client that sends heartbeats.
-var connections = []*naming.Client{nil, nil, nil, {ID: "1700000000000_10.0.0.1_40001", Node: "a"},
-	{ID: "1700000000000_10.0.0.1_40001", Node: "b"}, {ID: "1700000000000_10.0.0.2_40002", Node: "b"}}
+// connections are the clients that register by address: bridges, and nil for one that sends heartbeats.
+var connections = []*naming.Client{nil, nil, nil, naming.MirrorClient("a"), naming.MirrorClient("b")}
 
 // Metas generates service metadata.
 func Metas() *rapid.Generator[naming.ServiceMeta] {
