@@ -167,7 +167,8 @@ func (s *Services) recoverFromPause() {
 	}
 	d := s.steady.Paused()
 	if !s.rejoining {
-		if s.rejoining = s.cfg.OnPause != nil && s.cfg.OnPause(d); s.rejoining {
+		s.rejoining = s.cfg.OnPause != nil && s.cfg.OnPause(d)
+		if s.rejoining {
 			s.cfg.Views.Suspend()
 			s.cfg.Views.AgeLosses(d)
 		}

@@ -36,7 +36,8 @@ func storeView(nodes string) (*Members, []*Member) {
 			m.State = Ready
 		}
 		m, _ = parseMember(m.ID, m.tags())
-		if m.Status, m.removed = Alive, strings.Contains(text[1:], "r"); strings.Contains(text[1:], "d") {
+		m.Status, m.removed = Alive, strings.Contains(text[1:], "r")
+		if strings.Contains(text[1:], "d") {
 			m.Status = Failed
 		}
 		flags[m.ID], flags[m.Addr()] = text[1:], text[1:]

@@ -32,7 +32,8 @@ func (c *Clients) sweepInstance(ctx context.Context, v *naming.View, in *naming.
 	conn, detached := c.find(in.Client.ID)
 	if conn != nil {
 		c.cfg.System.Root.Send(conn.pid, &found{v.Key, in})
-		if conn, _ = c.find(in.Client.ID); conn == nil { // its actor may have stopped first
+		conn, _ = c.find(in.Client.ID)
+		if conn == nil { // its actor may have stopped first
 			c.sweepAgain(v.Key)
 		}
 		return

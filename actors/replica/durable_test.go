@@ -27,12 +27,14 @@ func drawRecords(t *rapid.T) []naming.Record {
 			}
 		case naming.RecordInstance:
 			in := namingtest.Instances(namingtest.FixedClusterAddrs()).Draw(t, "instance")
-			if r.Addr = in.Addr(); !r.Delete {
+			r.Addr = in.Addr()
+			if !r.Delete {
 				in.Ephemeral, in.Client = false, nil
 				r.Instance = in
 			}
 		case naming.RecordOverride:
-			if r.Addr = namingtest.Addrs().Draw(t, "addr"); !r.Delete {
+			r.Addr = namingtest.Addrs().Draw(t, "addr")
+			if !r.Delete {
 				r.Override = &naming.Override{
 					Weight: 7, Enabled: rapid.Bool().Draw(t, "enabled"), Metadata: namingtest.OperatorMetadata().Draw(t, "metadata"),
 				}
@@ -83,7 +85,8 @@ func TestApplyAndMergeCommuteExceptStoredHealth(t *testing.T) {
 		healthCommutes := rapid.Bool().Draw(t, "results are later than records")
 		if healthCommutes {
 			for i, r := range records {
-				if records[i].Time = 1; r.Instance != nil {
+				records[i].Time = 1
+				if r.Instance != nil {
 					r.Instance.Healthy = r.Addr.IP != "1.1.1.2"
 				}
 			}
@@ -269,7 +272,8 @@ func TestSetDataModel(t *testing.T) {
 		r.SetDataModel(naming.V1)
 		r.SetDataModel(naming.V1) // a no-op
 		r.checkConsistent(t)
-		if notices = r.takeNotices(); r.listed() != tt.inV1 || notices != tt.notices {
+		notices = r.takeNotices()
+		if r.listed() != tt.inV1 || notices != tt.notices {
 			t.Errorf("%s: 1.x lists %s, want %s; %d notices, want %d", tt.name, r.listed(), tt.inV1, notices, tt.notices)
 		}
 	}
@@ -376,7 +380,8 @@ func TestBookkeeping(t *testing.T) {
 				for i, in := range records {
 					if in.Kind == naming.RecordInstance { // including twins
 						cluster := namingtest.Addrs().Draw(t, "addr").Cluster
-						if records[i].Addr.Cluster = cluster; in.Instance != nil {
+						records[i].Addr.Cluster = cluster
+						if in.Instance != nil {
 							in.Instance.Cluster = cluster
 						}
 					}

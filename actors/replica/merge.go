@@ -94,7 +94,8 @@ func (s *Views) begin(key naming.Key) merger {
 	sh := s.shard(key)
 	sh.Lock()
 	m := merger{views: s, shard: sh, entry: sh.entry(key), model: sh.servingModel(), now: s.now()}
-	if m.view = m.entry.view; m.view == nil {
+	m.view = m.entry.view
+	if m.view == nil {
 		m.view = &naming.View{Key: key, DataModel: m.model}
 	}
 	return m

@@ -44,7 +44,8 @@ func (in *Inspector) Actors(ctx context.Context, q adminapi.ActorQuery) (out adm
 		f.Active = new(q.State == adminapi.ActorActive)
 	}
 	if q.Node != "" {
-		if f.Node = in.Directory.IDOf(q.Node); f.Node == "" {
+		f.Node = in.Directory.IDOf(q.Node)
+		if f.Node == "" {
 			return out
 		}
 	}

@@ -161,7 +161,8 @@ func TestHasRoomFor(t *testing.T) {
 	if n.collect(0.6); !n.HasRoomFor(light) {
 		t.Error("there is no room for a light client")
 	}
-	if n.episodes[CPU].lastOverload = time.Now(); n.HasRoomFor(light) {
+	n.episodes[CPU].lastOverload = time.Now()
+	if n.HasRoomFor(light) {
 		t.Error("there is room while the CPU is short")
 	}
 }

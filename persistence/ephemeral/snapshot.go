@@ -190,7 +190,8 @@ func (s *Files) LogChanges(ctx context.Context) {
 				s.Logger.Warn("cannot persist ephemeral instances; a restart may restore outdated ones", "err", err)
 			}
 		}
-		if failed = err != nil; last {
+		failed = err != nil
+		if last {
 			return
 		}
 		if failed {

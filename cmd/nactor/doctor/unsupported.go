@@ -20,7 +20,8 @@ func checkUnsupported(all []member) (out []Finding) {
 		}
 		reporting++
 		for _, f := range m.Unsupported {
-			if nodes[f] = append(nodes[f], m.address); !slices.Contains(out, f) {
+			nodes[f] = append(nodes[f], m.address)
+			if !slices.Contains(out, f) {
 				out = append(out, f)
 			}
 		}

@@ -22,7 +22,7 @@ type State struct {
 	viewOverrides map[naming.Addr]*naming.Override // cache for View; nil if stale
 	drainedHosts  naming.DrainedHosts
 
-	// standbys are the unlisted registrations of listed addresses; see register.go for the ranking.
+	// standbys are the unlisted mirrored registrations of listed addresses; see register.go.
 	// They are not replicated.
 	standbys map[naming.Addr]*naming.Instance
 	// deregistered has the version of each deregistration after which a mirrored instance took
