@@ -285,14 +285,20 @@ func (m *mux) Accept() (net.Conn, error) {
 
 // Dial implements [raft.StreamLayer] for raft.
 func (m *mux) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	c, err := m.connect(to, timeout, kindAckedRaft)
+	return m.dial(to, timeout, kindAckedRaft)
+}
+
+func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net.Conn, error) {
+	c, err := m.connect(to, timeout, kind)
 	if err != nil {
 		return nil, err
 	}
 	s := &muxConn{Conn: c, m: m, to: to}
 	s.touch() // by the handshake
 	s.idle.Store(true)
-	s.Conn = &senderConn{Conn: c, onAck: s.touch}
+	if kind == kindAckedRaft {
+		s.Conn = &senderConn{Conn: c, onAck: s.touch}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.isClosed() {
