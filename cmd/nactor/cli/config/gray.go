@@ -85,6 +85,9 @@ func grayListCommand() *cobra.Command {
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			list, err := s.Client().GrayReleases(cmd.Context(), s.key(args[0]))
+			if err == nil && len(list) == 0 { // the name may be mistyped
+				_, err = s.mustRead(cmd.Context(), s.key(args[0]))
+			}
 			if err != nil {
 				return err
 			}
