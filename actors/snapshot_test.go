@@ -20,12 +20,9 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before := actorstest.Start(t, actors.Config{}, nil)
 		beats, abandoned, connected := instance(1, true), instance(2, true), instance(3, true)
-		p := naming.NewPublication(&naming.Client{ID: "c1", Node: before.Table.Process()}, before.NewVersion(), []*naming.Instance{connected})
-		if _, err := before.Do(t.Context(), named(0), naming.Publish{Publication: p}); err != nil {
-			t.Fatal(err)
-		}
+		connected.Client = naming.MirrorClient(before.Table.Process())
 		gone, persistent := instance(4, true), instance(5, false)
-		for _, in := range []*naming.Instance{beats, abandoned, gone, persistent} {
+		for _, in := range []*naming.Instance{beats, abandoned, connected, gone, persistent} {
 			if _, err := before.Do(t.Context(), named(0), naming.Register{Instance: in}); err != nil {
 				t.Fatal(err)
 			}

@@ -115,8 +115,8 @@ func TestStoresDoNotMerge(t *testing.T) {
 }
 
 func TestForeignNodesDoNotDecideTheProtocol(t *testing.T) {
-	if ms, _ := storeView("A O O"); ms.Incompatibility("0") != "" {
-		t.Error(ms.Incompatibility("0"))
+	if ms, _ := storeView("A O O"); len(ms.incompatible) > 0 {
+		t.Errorf("excluded for their protocol versions: %v", ms.incompatible)
 	}
 }
 

@@ -107,7 +107,7 @@ func TestRunChecks(t *testing.T) {
 			"note memory 10.0.0.2:8848 holds 90 MiB, and rejects new clients from 100 MiB: room for about 1"},
 		{"memory at the limit", 1, func(all []member) { hold(all, 100, 110) }, "wrong memory 10.0.0.1:8848 holds 110 MiB"},
 		{"memory at the limit beside nodes with room", 3, func(all []member) { hold(all, 100, 110, 40, 40) }, "note memory 10.0.0.1:8848 holds 110 MiB"},
-		{"no memory for a failover", 3, func(all []member) { hold(all, 5000, 75, 75, 75); all[1].metrics["nactor_connections"]++ },
+		{"no memory for a failover", 3, func(all []member) { hold(all, 5000, 75, 75, 75); hold(all[1:], 5001, 75) },
 			"note failover if 10.0.0.2:8848 fails, the other nodes have room for only about"},
 		{"no memory for the subscriptions of a failed node", 3, func(all []member) {
 			hold(all, 100, 79, 79, 79)

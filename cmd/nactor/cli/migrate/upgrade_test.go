@@ -52,7 +52,9 @@ func startStatusServer(t *testing.T, e switchover.Explanation) *statusServer {
 func (u *statusServer) addr() string { return strings.TrimPrefix(u.URL, "http://") }
 
 func upgradeStatus(phase switchover.Phase, mode switchover.Mode, members ...switchover.MemberExplanation) switchover.Explanation {
-	return switchover.Explanation{State: switchover.State{Mode: mode, Epoch: 1, DoubleWrite: true}, Phase: phase, Members: members}
+	e := switchover.Explanation{State: switchover.State{Mode: mode, Epoch: 1, DoubleWrite: true}, Phase: phase, Members: members}
+	e.Progress = e.Assess(switchover.Evidence{})
+	return e
 }
 
 func member(addr, status string, ready bool) switchover.MemberExplanation {
