@@ -4398,7 +4398,6 @@ paths:
                             activeGrains: {type: integer}
                             clients: {type: integer}
                             rate: {type: integer, description: Messages per second.}
-                            partialRate: {type: boolean, description: The node is too old to report more than the rates of its busiest actors.}
                             coordinator: {type: boolean}
                     required: [count, actors]
                     additionalProperties: false

@@ -59,7 +59,7 @@ func TestIncident(t *testing.T) {
 	publishAs(t, nodes[1].Addr, "bob", ordersYAML(2))
 	awaitContent(t, addr, ordersYAML(2))
 
-	p := b.open(addr, "#/changes") // a bookmark from 0.2.0
+	p := b.open(addr, "#/timeline")
 	p.waitForText(nodes[1].Addr)
 	p.waitForText("Configuration orders.yaml was published.")
 	p.click("orders.yaml")

@@ -105,15 +105,12 @@ function activity(a) {
   return html`<${Badge}>${justPassivated ? t('just passivated') : t('heartbeats only')}<//>`
 }
 
-const Rate = ({ of: { rate, partialRate }, among }) =>
+const Rate = ({ of: { rate }, among }) =>
   rate == null ? (
     '–'
   ) : html`
     <span class="rate">
-      <b>
-        ${partialRate && '≥'}
-        ${number(rate)}
-      </b>
+      <b>${number(rate)}</b>
       <span>
         <i style=${{ width: `${(100 * rate) / Math.max(1, ...among.map(a => a.rate ?? 0))}%` }}></i>
       </span>

@@ -221,7 +221,7 @@ export function Alerts({ of }) {
     ${
       of.missingNodes.length > 0 &&
       html`<p class="muted">${t(
-        'An outage can be missed if its only consumers use these nodes, which did not respond or run an earlier release: {nodes}',
+        'An outage can be missed if its only consumers use these nodes, which did not respond: {nodes}',
         { nodes: of.missingNodes.join(', ') },
       )}</p>`
     }</section>`

@@ -82,11 +82,6 @@ export const nullIfUnavailable = response => response.catch(error => {
   return null
 })
 
-// needsRelease explains the response of a node that lacks an API, which a load balancer may choose.
-export const needsRelease = response => response.catch(error => {
-  throw [404, 405, 501].includes(error.status) ? new UserError(t('This node runs an older release. Open the console of an upgraded node.')) : error
-})
-
 // send makes a request and returns the response body: parsed JSON, a Blob for a file, or else text.
 // Null and undefined parameters are omitted. An array is sent as JSON, and FormData unchanged.
 export async function send(method, path, params = {}, signal, headers = {}) {

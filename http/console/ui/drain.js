@@ -2,11 +2,11 @@
 import { html, Badge } from './ui.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
-import { get, send, mapConcurrently, needsRelease, reported, UserError } from './api.js'
+import { get, send, mapConcurrently, reported, UserError } from './api.js'
 import { namespaceLabel } from './namespace.js'
 import { removeOverride, keptUntil } from './override.js'
 
-const getHost = async address => (await needsRelease(get('v1/ns/catalog/host', { address }))).data
+const getHost = async address => (await get('v1/ns/catalog/host', { address })).data
 const paramsOf = i => ({
   namespaceId: i.namespace,
   groupName: i.group,

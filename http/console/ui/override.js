@@ -1,9 +1,9 @@
 // An operator's override of an instance.
 import { html } from './ui.js'
 import { t, time } from './i18n.js'
-import { send, needsRelease, UserError } from './api.js'
+import { send, UserError } from './api.js'
 
-export const removeOverride = params => needsRelease(send('DELETE', 'v1/ns/instance/override', params))
+export const removeOverride = params => send('DELETE', 'v1/ns/instance/override', params)
 
 export const keptUntil = i => t('drain kept until {time}', { time: time(i.keptUntil) })
 

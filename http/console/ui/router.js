@@ -1,9 +1,8 @@
 // Hash routing: #/page?name=value. The URL holds the view's state, so links can be shared.
 
-// Routes of the Nacos console and of release 0.2.0, mapped to the closest page so that bookmarks keep working.
+// Routes of the Nacos console, mapped to the closest page so that bookmarks keep working.
 const formerRoutes = {
   __proto__: null,
-  changes: 'timeline',
   welcome: '', login: '', serviceManagement: 'services', serviceDetail: 'services', subscriberList: 'clients', listeningToQuery: 'clients', configurationManagement: 'configs', clusterManagement: 'nodes',
   namespace: 'namespaces', userManagement: 'users', rolesManagement: 'users', permissionsManagement: 'users',
 }

@@ -6,7 +6,6 @@ import { language } from './i18n.js'
 const chinese = {
   // Actors
   'did not respond: its actors may be missing': '没有响应：列表中可能缺少它的 actor',
-  'runs an older release, which cannot sort: its busiest actors may be missing': '运行的是不支持排序的旧版本：列表中可能缺少它最繁忙的 actor',
   // Search
   'content cannot be searched while Java nodes store the configs: replace them first': '配置由 Java 节点存储期间无法搜索内容：请先替换这些节点',
   'this server is busy with other searches: try again': '本服务器正忙于其他搜索：请重试',
@@ -215,7 +214,6 @@ const chinese = {
   'it is stopping': '正在停止',
   'it is syncing the registry': '正在同步注册表',
   'it has not confirmed that it has the whole registry': '尚未确认已同步完整的注册表',
-  'its release does not report whether it has the whole registry; check it with nactor ready': '该版本不上报注册表是否完整；请用 nactor ready 检查',
   'its comparison with the Java nodes is overdue': '未能按时与 Java 节点核对数据',
   'it has not noticed the last change of the Java nodes yet': '尚未感知 Java 节点的最近一次变化',
   'its switches have not been read yet': '尚未读取它的开关',

@@ -55,9 +55,6 @@ export function upgradeAlerts(upgrade) {
 
 export function view({ upgrade, counts }) {
   const { members, cause, progress } = upgrade
-  if (!progress) {
-    return html`<p class="note">${t('A node of an earlier release has responded. Reload the page, or open it on another node.')}</p>`
-  }
   if (progress.never1x) return html`<${NoUpgrade} upgrade=${upgrade} />`
   const picture = progress.coordinator && html`<${Steps} progress=${progress} /><${Diagram} upgrade=${upgrade} />`
   if (progress.step === 'complete') {
