@@ -70,9 +70,6 @@ func (s *Services) Run(ctx context.Context) {
 	if s.cfg.Peers != nil {
 		wg.Go(func() { s.Mesh.Run(ctx) })
 	}
-	if s.cfg.OldOwners != nil {
-		wg.Go(func() { s.refreshForOldOwners(ctx) })
-	}
 	tick, prune := wake.NewTicker(tickEvery), time.NewTicker(pruneEvery)
 	defer tick.Stop()
 	defer prune.Stop()
@@ -170,7 +167,8 @@ func (s *Services) recoverFromPause() {
 	}
 	d := s.steady.Paused()
 	if !s.rejoining {
-		if s.rejoining = s.cfg.OnPause != nil && s.cfg.OnPause(d); s.rejoining {
+		s.rejoining = s.cfg.OnPause != nil && s.cfg.OnPause(d)
+		if s.rejoining {
 			s.cfg.Views.Suspend()
 			s.cfg.Views.AgeLosses(d)
 		}

@@ -10,7 +10,7 @@ import (
 // storeView returns the membership of the first of some nodes. Each is a letter and flags.
 //
 //	a, b    the id of its store; a is the older one
-//	o, n    it has data but no id, and runs 0.3.0 or this release
+//	o, n    it has data but no id, and runs an unsupported release or this release
 //	e       it is empty
 //	upper   it is serving
 //	k, l    the first node knows it as a member, or lists it; a node with data knows itself
@@ -36,7 +36,8 @@ func storeView(nodes string) (*Members, []*Member) {
 			m.State = Ready
 		}
 		m, _ = parseMember(m.ID, m.tags())
-		if m.Status, m.removed = Alive, strings.Contains(text[1:], "r"); strings.Contains(text[1:], "d") {
+		m.Status, m.removed = Alive, strings.Contains(text[1:], "r")
+		if strings.Contains(text[1:], "d") {
 			m.Status = Failed
 		}
 		flags[m.ID], flags[m.Addr()] = text[1:], text[1:]
@@ -113,9 +114,9 @@ func TestStoresDoNotMerge(t *testing.T) {
 	}
 }
 
-func TestForeignNodeDoesNotLowerTheProtocol(t *testing.T) {
-	if ms, _ := storeView("A O O"); ms.Protocol() != protocol.Supported().Last {
-		t.Errorf("version %d", ms.Protocol())
+func TestForeignNodesDoNotDecideTheProtocol(t *testing.T) {
+	if ms, _ := storeView("A O O"); len(ms.incompatible) > 0 {
+		t.Errorf("excluded for their protocol versions: %v", ms.incompatible)
 	}
 }
 

@@ -94,7 +94,8 @@ func (s *Views) begin(key naming.Key) merger {
 	sh := s.shard(key)
 	sh.Lock()
 	m := merger{views: s, shard: sh, entry: sh.entry(key), model: sh.servingModel(), now: s.now()}
-	if m.view = m.entry.view; m.view == nil {
+	m.view = m.entry.view
+	if m.view == nil {
 		m.view = &naming.View{Key: key, DataModel: m.model}
 	}
 	return m
@@ -413,7 +414,7 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 		clock = listed.Clock // the grain reads it, and may not have seen this registration yet
 	}
 	if clock != nil && r.Health != naming.Healthy && visible.Client == nil { // for the next owner
-		// A snapshot of 0.2.0 does not say since when.
+		// A snapshot that 0.2.0 has stored does not say since when.
 		clock.ResetTimeout(max(clock.TimeoutStart(), cmp.Or(r.SilentSince, m.now.Add(-naming.DeleteTimeout(visible.Metadata)/2))))
 	}
 	unsaved := !r.Ephemeral && listed.Unsaved == (listed.Healthy == healthy)

@@ -44,7 +44,8 @@ func (in *Inspector) Actors(ctx context.Context, q adminapi.ActorQuery) (out adm
 		f.Active = new(q.State == adminapi.ActorActive)
 	}
 	if q.Node != "" {
-		if f.Node = in.Directory.IDOf(q.Node); f.Node == "" {
+		f.Node = in.Directory.IDOf(q.Node)
+		if f.Node == "" {
 			return out
 		}
 	}
@@ -75,9 +76,6 @@ func (in *Inspector) Actors(ctx context.Context, q adminapi.ActorQuery) (out adm
 	order := query.Compare(q.Sort)
 	slices.SortFunc(all, func(a, b query.Actor) int { return order(a.Activation, b.Activation) })
 	for i, a := range all {
-		if q.Sort != "" && !a.Measured && (a.Kind == service.Kind || a.Kind == connections.ClientKind) {
-			incomplete[in.Directory.AddrOf(a.Node)] = adminapi.NodeTooOld
-		}
 		if i >= f.Limit-q.Size && i < f.Limit {
 			out.Actors = append(out.Actors, in.row(a))
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/internal/admission"
 	"nactor/internal/nodestate"
 )
 
@@ -32,6 +33,7 @@ func hold(all []member, clients float64, held ...float64) {
 	for i, mib := range held {
 		m := all[i].metrics
 		m["nactor_connections"], m["nactor_memory_held_bytes"], m["nactor_memory_admission_limit_bytes"] = clients, mib*(1<<20), 100<<20
+		m["nactor_memory_connections_bytes"] = clients * admission.ClientBytes
 	}
 }
 
@@ -105,7 +107,7 @@ func TestRunChecks(t *testing.T) {
 			"note memory 10.0.0.2:8848 holds 90 MiB, and rejects new clients from 100 MiB: room for about 1"},
 		{"memory at the limit", 1, func(all []member) { hold(all, 100, 110) }, "wrong memory 10.0.0.1:8848 holds 110 MiB"},
 		{"memory at the limit beside nodes with room", 3, func(all []member) { hold(all, 100, 110, 40, 40) }, "note memory 10.0.0.1:8848 holds 110 MiB"},
-		{"no memory for a failover", 3, func(all []member) { hold(all, 5000, 75, 75, 75); all[1].metrics["nactor_connections"]++ },
+		{"no memory for a failover", 3, func(all []member) { hold(all, 5000, 75, 75, 75); hold(all[1:], 5001, 75) },
 			"note failover if 10.0.0.2:8848 fails, the other nodes have room for only about"},
 		{"no memory for the subscriptions of a failed node", 3, func(all []member) {
 			hold(all, 100, 79, 79, 79)
@@ -124,7 +126,6 @@ func TestRunChecks(t *testing.T) {
 		}, "note failover if 10.0.0.1:8848 fails, the other nodes have room for only about 60 of its 70 connections, limited by nactor.grpc.max-clients"},
 		{"max-clients is reached", 1, func(all []member) { hold(all, 100, 10); all[0].metrics["nactor_connections_limit"] = 100 },
 			"note memory 10.0.0.1:8848 holds 10 MiB, and rejects new clients from 100 MiB: room for about 0 more 2.x clients, limited by nactor.grpc.max-clients"},
-		{"a failover to a node of 0.3.0", 3, func(all []member) { hold(all, 5000, 75, 75) }, ""},
 		{"an overload without rejections", 3, func(all []member) { all[1].Overloads = []overload{{Resource: "cpu"}} },
 			"note overload 10.0.0.2:8848 has been overloaded (cpu)"},
 		{"an overload behind a load balancer", 4, func(all []member) {

@@ -20,7 +20,8 @@ func checkUnsupported(all []member) (out []Finding) {
 		}
 		reporting++
 		for _, f := range m.Unsupported {
-			if nodes[f] = append(nodes[f], m.address); !slices.Contains(out, f) {
+			nodes[f] = append(nodes[f], m.address)
+			if !slices.Contains(out, f) {
 				out = append(out, f)
 			}
 		}
@@ -33,7 +34,7 @@ func checkUnsupported(all []member) (out []Finding) {
 	return out
 }
 
-// checkUnreported checks from outside a server that reports no such findings: Nacos, or an earlier release.
+// checkUnreported checks from outside a server that reports no such findings, such as Nacos.
 func checkUnreported(ctx context.Context, m member, server string, o nacosclient.Options) []Finding {
 	if !m.hasState || m.Unsupported != nil {
 		return nil

@@ -92,8 +92,9 @@ func (t *step) adoptOverride(addr naming.Addr) {
 	}
 }
 
-// A node of 0.6.0 serves the stored values of inherited fields, so they are refreshed when the
-// registration changes. A tick does that, because a registration must not wait for the store.
+// An override stores a copy of the values that it inherits, and may have guesses. A new registration
+// can outdate both, so the override is then refreshed. A registration must not wait for the store,
+// so a tick does that.
 
 // refreshRetry is how long a refresh yields to a pending write, which it could otherwise undo.
 const refreshRetry = 100 * time.Millisecond
@@ -154,18 +155,4 @@ func (t *step) endGuesses(in *naming.Instance) {
 	if o, ok := t.overrides[in.Addr()]; ok && len(o.Guesses) > 0 && !in.Ephemeral && t.Err == nil {
 		t.setOverride(in.Addr(), *o.YieldTo(in, false))
 	}
-}
-
-// RefreshedOverrides returns the records that bring the inherited values of a view's overrides up to date.
-func RefreshedOverrides(v *naming.View) (records []naming.Record) {
-	s := State{instances: v.All()}
-	for addr, o := range v.Overrides {
-		switch current := s.inherit(addr, o); {
-		case current.Empty():
-			records = append(records, naming.Record{Kind: naming.RecordOverride, Key: v.Key, Addr: addr, Delete: true})
-		case !o.Same(&current):
-			records = append(records, naming.Record{Kind: naming.RecordOverride, Key: v.Key, Addr: addr, Override: new(current)})
-		}
-	}
-	return records
 }
