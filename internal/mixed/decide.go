@@ -121,10 +121,10 @@ type Action string
 
 // The actions.
 const (
-	Merge        Action = "merge"     // exchange configs with a Java node that has returned; Nactor keeps the lead
-	Sync         Action = "sync"      // copy the latest writes of the Java nodes, which keep the lead
+	Merge        Action = "merge"         // exchange configs with a Java node that has returned; Nactor keeps the lead
+	Sync         Action = "sync"          // copy the latest writes of the Java nodes, which keep the lead
 	TakeLead     Action = "take the lead" // try the same, then store [TakenAtRequest]
-	GiveBackLead Action = "give it back" // run a failback, which stores [GivenBack]
+	GiveBackLead Action = "give it back"  // run a failback, which stores [GivenBack]
 )
 
 // DecideRequest applies the rules to an operator's request that the Java nodes lead, or that Nactor does.

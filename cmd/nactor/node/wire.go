@@ -89,8 +89,8 @@ type parts struct {
 	actorPort *guard.ActorPort // nil if standalone
 	push      *push.Push
 	clients   *connections.Clients
-	adopter   *copies.Adopter // nil unless Nacos 2.x was just replaced
-	takeover  *copies.Adopter // of the bridge
+	adopter   *copies.Adopter   // nil unless Nacos 2.x was just replaced
+	takeover  *copies.Adopter   // of the bridge
 	driver    *driver.Host      // of the rollouts
 	webhooks  *webhook.Notifier // nil if none are configured
 	admission *admission.Controller
