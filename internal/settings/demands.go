@@ -80,10 +80,8 @@ const startupScript = "bin/startup.sh"
 // definiteFlags returns the flags that Java would get in any case: those in its variables, and those
 // that the startup script always reaches.
 func (p *Properties) definiteFlags() (flags []source) {
-	sh := shell.Shell{OnlyCertain: true}
-	for name, value := range p.env {
-		sh.Setenv(name, value)
-	}
+	sh := p.shell()
+	sh.OnlyCertain = true
 	for _, name := range javaVariables {
 		flags = append(flags, source{variableSource + name, javaFlags(p.env[name])})
 	}

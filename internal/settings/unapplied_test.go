@@ -28,6 +28,7 @@ func TestUnappliedAuth(t *testing.T) {
 		{"conf/application.yml", "a: 1\n---\nnacos:\n  core.auth:\n    enabled: true\n", off, "conf/application.yml"},
 		{"etc/auth.properties", on, "spring.config.location=optional:file:etc/auth.properties", "etc/auth.properties"},
 		{"bin/startup.sh", `secure && JAVA_OPT="${JAVA_OPT} ` + flag + `=true"`, "", "bin/startup.sh"},
+		{"bin/startup.sh", `if [ -n "$A" ]; then JAVA_OPT="` + flag + `=${A}"; fi`, "$A=true", "bin/startup.sh"},
 		{"", "", "$JVM_XMS=1g " + flag + "=true", "variable JVM_XMS"},
 		{"", "", "$NACOS_AUTH_TOKEN=nil", "NACOS_AUTH_TOKEN suggests Nacos 3"},
 		{"", "", keyMainPort + "=8848\n" + keyAdminAuth + "=false", "set " + keyConsoleAuth + " to false"},

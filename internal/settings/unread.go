@@ -74,7 +74,7 @@ func (p *Properties) foreignSources() (all []source) {
 		all = append(all, source{"the environment variable " + name, values})
 	}
 	for _, name := range []string{startupScript, "bin/docker-startup.sh"} {
-		all = append(all, source{name, scriptFlags(readScript(shell.Shell{}, p.home, name))})
+		all = append(all, source{name, scriptFlags(readScript(p.shell(), p.home, name))})
 	}
 	const batchFile = "bin/startup.cmd"
 	batch, _ := readText(filepath.Join(p.home, batchFile), batchFile) // Nacos could not run an unreadable file either
@@ -89,6 +89,14 @@ func (p *Properties) foreignSources() (all []source) {
 		all = append(all, fileSources(path, InHome(p.home, path))...)
 	}
 	return all
+}
+
+// shell returns a reader of scripts that knows the server's variables.
+func (p *Properties) shell() (sh shell.Shell) {
+	for name, value := range p.env {
+		sh.Setenv(name, value)
+	}
+	return sh
 }
 
 // fileSources returns the documents of a settings file. It omits what cannot be parsed: such a file

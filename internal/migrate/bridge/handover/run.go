@@ -36,11 +36,6 @@ type Options struct {
 // Run moves the clients of local's cluster to the remote nodes. It returns the number of instances whose
 // clients were not seen there, and which expire by themselves.
 func Run(ctx context.Context, local *admin.Client, remote []*admin.Client, o Options) (left int, err error) {
-	nodes, err := admin.DialNacosNodes(ctx, remote)
-	if err != nil {
-		return 0, err
-	}
-	defer nodes.Close()
 	switches, err := local.SyncAPI(nacosclient.V1API).Switches(ctx)
 	if err != nil {
 		return 0, local.WithLoginHint(err)
@@ -48,6 +43,11 @@ func Run(ctx context.Context, local *admin.Client, remote []*admin.Client, o Opt
 	for _, node := range remote {
 		o.Warn(node.WarmUp(ctx))
 	}
+	nodes, err := admin.DialNacosNodes(ctx, remote)
+	if err != nil {
+		return 0, err
+	}
+	defer nodes.Close()
 	h := handover{
 		Options: o,
 		nactor:  nactorCluster{client: local, connect: o.Connect, balancers: o.Balancers},

@@ -271,3 +271,16 @@ func TestReadJavaStartup(t *testing.T) {
 		}
 	}
 }
+
+// -c is also the option of startup.sh for the member list.
+func TestUnitCommandAsScript(t *testing.T) {
+	for shown, want := range map[string]string{
+		"/bin/bash /opt/nacos/bin/startup.sh -c 10.0.0.1:8848": "/bin/bash /opt/nacos/bin/startup.sh -c 10.0.0.1:8848",
+		"/bin/bash -e -o pipefail -c startup.sh -c a:1":        "startup.sh -c a:1",
+		"/bin/su - nacos -c startup.sh":                        "startup.sh",
+	} {
+		if got := asScript(shown); got != want {
+			t.Errorf("%s: got %q, want %q", shown, got, want)
+		}
+	}
+}

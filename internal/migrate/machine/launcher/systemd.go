@@ -58,7 +58,7 @@ var (
 	rcLocalUnit   = regexp.MustCompile(`^(rc|after)[-.]local\.service$`)
 	execStartLine = regexp.MustCompile(`(?m)^\s*ExecStart\s*=[\s@+!:-]*(.*)`)
 	shownCommand  = regexp.MustCompile(`argv\[\]=(.*?) ; (?:ignore_errors|flags)=`)
-	shellPrefix   = regexp.MustCompile(`(^|[ /])((ba|da|a|k|z)?sh|su|runuser|flock) (\S+ )*?-\w*c `)
+	shellPrefix   = regexp.MustCompile(`(^|[ /])((ba|da|a|k|z)?sh( -\S+| pipefail)*?|(su|runuser|flock)( \S+)*?) -\w*c `)
 	escapeSpecial = strings.NewReplacer("#", `\#`, "&", `\&`, ";", `\;`, "|", `\|`, "<", `\<`, ">", `\>`,
 		"(", `\(`, ")", `\)`, "'", `\'`, `"`, `\"`)
 )

@@ -247,7 +247,7 @@ func (t *transfer) run(parent context.Context) error {
 		if !errors.Is(err, errTooSlow) {
 			break
 		}
-		fb.Logger.Info("the handover to the Java nodes is delayed; retrying", "err", err)
+		fb.Logger.Info("the failback to the Java nodes is delayed; retrying", "err", err)
 		if wake.Sleep(ctx, freezeBackoff) == nil {
 			err = nil
 		}
