@@ -36,8 +36,7 @@ func (r *request) fail(err error) {
 		// Nacos would keep the client waiting instead. On 503, clients try another server.
 		status, body = fasthttp.StatusServiceUnavailable, err.Error()
 	case errdefs.KindInternal:
-		var known *errdefs.Error
-		if !errors.As(err, &known) {
+		if _, ok := errors.AsType[*errdefs.Error](err); !ok {
 			r.s.cfg.Logger.Error("request failed", "method", string(r.Method()), "path", errdefs.Excerpt(string(r.Path())), "error", err)
 		}
 	}

@@ -98,7 +98,7 @@ func (d *document) object(v any) map[string]any {
 		return o
 	}
 	at := d.root
-	for _, name := range strings.Split(strings.TrimPrefix(ref, "#/"), "/") {
+	for name := range strings.SplitSeq(strings.TrimPrefix(ref, "#/"), "/") {
 		next, ok := at[name].(map[string]any)
 		if !ok {
 			d.t.Fatalf("unresolved reference %s", ref)

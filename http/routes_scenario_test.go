@@ -159,7 +159,7 @@ func (r *scenarioRunner) request(request string) {
 		fmt.Fprintf(&r.out, "Allow: %s\n", allow)
 	}
 	if a.code == 200 && path == "/actuator/prometheus" {
-		for _, l := range strings.Split(a.body, "\n") { // skip the process metrics, which vary
+		for l := range strings.SplitSeq(a.body, "\n") { // skip the process metrics, which vary
 			if strings.HasPrefix(l, "nacos_monitor") {
 				r.out.WriteString(l + "\n")
 			}

@@ -27,7 +27,7 @@ func TestNegotiate(t *testing.T) {
 		{"A 1-2, B 1-9", 2, nil},
 	} {
 		nodes := map[string]Node{}
-		for _, one := range strings.Split(test.nodes, ", ") {
+		for one := range strings.SplitSeq(test.nodes, ", ") {
 			if name, versions, ok := strings.Cut(one, " "); ok {
 				nodes[name] = Node{Protocols: Parse(versions), Serving: name == strings.ToUpper(name)}
 			}

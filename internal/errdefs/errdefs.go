@@ -52,8 +52,7 @@ func newError(kind Kind, format string, args []any) error {
 
 // KindOf returns the kind of the first [Error] in err's chain, or [KindInternal].
 func KindOf(err error) Kind {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Kind
 	}
 	return KindInternal

@@ -256,9 +256,7 @@ func (c *Client) doOnce(ctx context.Context, method, path string, query url.Valu
 		return nil, err
 	}
 	req.Header.Set("User-Agent", UserAgent)
-	for k, v := range c.options.Header {
-		req.Header[k] = v
-	}
+	maps.Copy(req.Header, c.options.Header)
 	if contentType != "" {
 		req.Header.Set("Content-Type", contentType)
 	}

@@ -24,7 +24,7 @@ func TestTwins(t *testing.T) {
 		{"both kinds, mixed", "1a 1b@1.0 1b 1c@2.0 2a", "1a 1c@2.0 2a", "1b@1.0 1b"},
 	} {
 		var all []*Instance
-		for _, f := range strings.Fields(tt.all) {
+		for f := range strings.FieldsSeq(tt.all) {
 			in := &Instance{IP: f[:1], Cluster: f[1:2], Enabled: !strings.Contains(f, "-"), Healthy: !strings.HasSuffix(f, "?")}
 			if _, version, found := strings.Cut(f, "@"); found {
 				in.Ephemeral = true

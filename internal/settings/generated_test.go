@@ -103,7 +103,7 @@ func shippedSettings() string {
 func wrap(text string) string {
 	var b strings.Builder
 	line := "#"
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		if len(line)+len(word) > 110 {
 			b.WriteString(line + "\n")
 			line = "#"

@@ -215,8 +215,7 @@ func TestErrorsNameKeyValueSourceAndFix(t *testing.T) {
 			t.Errorf("%q %+v:\n got %v\nwant %s", tt.text, tt.o, err, tt.want)
 			continue
 		}
-		var e *Error
-		if !errors.As(err, &e) {
+		if _, ok := errors.AsType[*Error](err); !ok {
 			t.Errorf("%q: %T is no *Error", tt.text, err)
 		}
 	}

@@ -88,7 +88,7 @@ func testUnreadableAccounts(t *testing.T, server *databasetest.Server) {
 			user := "unreadable_" + name
 			d := createTables(t, server, user)
 			limited := d.AddUser(t, user)
-			for _, table := range strings.Fields("users roles permissions config_info config_info_beta config_info_tag config_tags_relation his_config_info") {
+			for table := range strings.FieldsSeq("users roles permissions config_info config_info_beta config_info_tag config_tags_relation his_config_info") {
 				d.Exec(t, "GRANT SELECT, INSERT, UPDATE, DELETE ON "+table+" TO "+user)
 			}
 			d.Exec(t, "INSERT INTO users (username, password, enabled) VALUES ('u', 'h', TRUE)", strings.ReplaceAll(tt.damage, "%s", user))

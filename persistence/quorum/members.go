@@ -246,8 +246,7 @@ func (r *Store) requestChange(
 		if err != nil {
 			last = err
 		}
-		var known *errdefs.Error
-		if errors.As(err, &known) {
+		if _, ok := errors.AsType[*errdefs.Error](err); ok {
 			return err
 		}
 		retry := time.NewTimer(retryInterval)

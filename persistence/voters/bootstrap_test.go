@@ -181,7 +181,7 @@ func TestOneStoreByLists(t *testing.T) {
 
 func TestNext(t *testing.T) {
 	set := func(ids string) (out []Voter) {
-		for _, id := range strings.Fields(ids) {
+		for id := range strings.FieldsSeq(ids) {
 			out = append(out, newNode(id, "").Voter)
 		}
 		return out

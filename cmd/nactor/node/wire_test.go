@@ -71,8 +71,8 @@ func pointersIn(v reflect.Value) (found []pointer) {
 	case reflect.Interface:
 		return pointersIn(v.Elem())
 	case reflect.Struct:
-		for i := range v.NumField() {
-			found = append(found, pointersIn(v.Field(i))...)
+		for _, field := range v.Fields() {
+			found = append(found, pointersIn(field)...)
 		}
 	}
 	return found

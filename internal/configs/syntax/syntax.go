@@ -106,8 +106,7 @@ func checkJSON(text string) *Problem {
 	text = withoutComments(text)
 	var raw json.RawMessage
 	err := json.Unmarshal([]byte(text), &raw)
-	var bad *json.SyntaxError
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*json.SyntaxError](err); ok {
 		return &Problem{Line: lineAt(text, int(bad.Offset)-1), Reason: bad.Error()}
 	}
 	return nil
@@ -188,8 +187,7 @@ func checkTOML(text string) *Problem {
 	}
 	var all map[string]any
 	_, err := toml.Decode(text, &all)
-	var bad toml.ParseError
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[toml.ParseError](err); ok {
 		return &Problem{Line: bad.Position.Line, Reason: bad.Message}
 	}
 	if err != nil {

@@ -1,6 +1,7 @@
 package namingtest
 
 import (
+	"maps"
 	"slices"
 
 	"nactor/internal/naming"
@@ -53,8 +54,6 @@ func (l Ledger) Saved(key naming.Key) naming.Saved {
 		saved.Instances = append(saved.Instances, in)
 	}
 	slices.SortFunc(saved.Instances, func(a, b *naming.Instance) int { return compareAddrs(a.Addr(), b.Addr()) })
-	for addr, o := range s.overrides {
-		saved.Overrides[addr] = o
-	}
+	maps.Copy(saved.Overrides, s.overrides)
 	return saved
 }

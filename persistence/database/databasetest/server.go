@@ -200,7 +200,7 @@ func (s *Server) signal(sig syscall.Signal) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	for _, child := range strings.Fields(fmt.Sprint(pid, " ", string(children))) {
+	for child := range strings.FieldsSeq(fmt.Sprint(pid, " ", string(children))) {
 		pid, err := strconv.Atoi(child)
 		if err == nil {
 			err = proctest.Signal(pid, sig)

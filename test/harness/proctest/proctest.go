@@ -274,8 +274,7 @@ func (s *Server) Wait(timeout time.Duration) int {
 	case <-time.After(timeout):
 		s.t.Fatalf("the server did not exit within %v\n%s", timeout, s.out.String())
 	}
-	var exit *exec.ExitError
-	if errors.As(s.err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](s.err); ok {
 		return exit.ExitCode()
 	}
 	return 0

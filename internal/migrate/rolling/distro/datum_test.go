@@ -58,7 +58,7 @@ func TestRing(t *testing.T) {
 
 func TestMerge(t *testing.T) {
 	list := func(ips string) (l []Instance) {
-		for _, ip := range strings.Fields(ips) { // a star means a different weight
+		for ip := range strings.FieldsSeq(ips) { // a star means a different weight
 			ip, heavy := strings.CutSuffix(ip, "*")
 			in := Instance{IP: ip, Weight: 1}
 			if heavy {
