@@ -157,7 +157,7 @@ addEventListener('hashchange', event => {
   document.querySelector('h1').focus()
 })
 addEventListener('refresh', event => {
-  refreshes.push(event.detail)
+  if (event.detail) refreshes.push(event.detail)
   load()
 })
 document.addEventListener('visibilitychange', () => !document.hidden && load())
