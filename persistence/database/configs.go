@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"nactor/internal/configs"
@@ -255,8 +256,8 @@ func (q session) publish(c, old *configs.Config) error {
 		user = nil
 	}
 	mark := ""
-	if c.Variant == configs.Main && !c.Direct {
-		mark = indirectMark
+	if c.Direct {
+		mark = directMark
 	}
 	inserted := false
 	for i, t := range q.tables(c.Variant) {
@@ -369,6 +370,7 @@ func (q session) deleteTags(ids []any) error {
 // sourceIP returns ip followed by mark. It truncates ip to fit the column, which is too short for IPv6 in
 // old Nacos schemas.
 func (q session) sourceIP(table, ip, mark string) field {
+	ip = strings.TrimSuffix(ip, directMark) // 0.8.0 reads the mark as part of the address
 	if maxLen := q.columns[column{table, "src_ip"}].length - len(mark); maxLen > 0 && len(ip) > maxLen {
 		ip = ip[:maxLen]
 	}

@@ -13,6 +13,10 @@ import (
 	"nactor/internal/naming"
 )
 
+// directMark follows the address in config_info.src_ip if the version is [configs.Config].Direct, for
+// which Nacos's tables have no column. Nacos and 0.8.0 show it as nothing, and their next write removes it.
+const directMark = " "
+
 // rowKey returns the config key of a row. Java nodes write the public namespace as "", or as
 // "public" if the client does, and serve NULL as "". MySQL ignores trailing spaces when it compares
 // names, so they are trimmed.
@@ -112,9 +116,7 @@ func (q session) readConfigs(t *configTable, keys []configs.Key, lock bool) (map
 			c.MD5 = configs.UnreadableMD5
 		}
 		c.IPs, c.Created, c.Modified = t.betaIPs(variant, rule), q.decodeConfigTime(created), q.decodeConfigTime(modified)
-		var marked bool
-		c.IP, marked = strings.CutSuffix(c.IP, indirectMark)
-		c.Direct = t == mainTable && !marked && c.Modified > q.marksSince.Load()
+		c.IP, c.Direct = strings.CutSuffix(c.IP, directMark)
 		byID[c.ID] = c
 		all = append(all, rowSummary{
 			id: c.ID, name: name, md5: c.MD5, modified: c.Modified,

@@ -19,8 +19,6 @@ type server struct {
 	name     string         // for messages
 	zone     *time.Location // of timestamps without a zone
 
-	marksSince *atomic.Int64 // that of the [Store]
-
 	connector driver.Connector
 	// Writes have their own pool. They queue up behind a backup's locks, which must not stop the polls.
 	reads, writes atomic.Pointer[pool]

@@ -100,8 +100,6 @@ type Store struct {
 	status   atomic.Pointer[Status]
 	notes    atomic.Pointer[[]Note]
 	watch    watch
-	// marksSince is in Unix ms; see marks.go.
-	marksSince atomic.Int64
 
 	bolt       *standalone.Store // holds the local copy of the configs
 	copy       configs.Store     // the config store in bolt
@@ -144,17 +142,11 @@ func Open(ctx context.Context, o Options) (*Store, error) {
 	}
 	s.watch.feed.created = map[configs.Key]int64{}
 	s.readSchema()
-	hasMarks := s.loadMarksSince()
 	err := s.catchUp(ctx, startup)
 	if err != nil && (classify(err).kind == permanent || !s.copyComplete()) {
 		return nil, errors.Join(fmt.Errorf("open the database: %w", classify(err)), s.Close())
 	}
 	s.recordHealth(err)
-	if !hasMarks {
-		if err := s.beginMarks(); err != nil {
-			return nil, errors.Join(fmt.Errorf("write the local copy of the database: %w", err), s.Close())
-		}
-	}
 	_ = s.query(ctx, o.QueryTimeout, s.watch.advanceLastRows) // polls repeat it
 	return s, nil
 }
@@ -183,7 +175,6 @@ func (s *Store) openServers() error {
 		if err != nil {
 			return errors.Join(fmt.Errorf("invalid database address: %w", err), s.closeServers())
 		}
-		server.marksSince = &s.marksSince
 		s.servers = append(s.servers, server)
 	}
 	return nil

@@ -106,27 +106,26 @@ func testConfigurations(t *testing.T, server *databasetest.Server) {
 	})
 }
 
-// A row without a mark is direct only if it is newer than the node's first start.
+// The row alone says whether a version is direct: a new node knows it, and another server's write ends it.
 func testMarks(t *testing.T, server *databasetest.Server) {
 	d := server.Create(t, "marks")
-	_, stop := open(t, options(t, d))
+	name, by := configs.Name{Key: configs.Key{Group: "G", DataID: "a"}}, configs.Author{IP: "10.0.0.1"}
+	s, stop := open(t, options(t, d))
+	p := configs.Publish{Name: name, Content: "hotfix", Source: configs.Direct, By: by}
+	err := s.Configurations().Change(t.Context(), []configs.Name{name}, func(current []*configs.Config) (configs.Changes, error) {
+		return p.Apply(current[0], time.Now().UnixMilli())
+	})
 	stop()
-	o := options(t, d)
-	for i, dataID := range []string{"before", "after"} {
-		at := time.Now().UTC().Add(time.Duration(i-2) * time.Hour).Format(time.DateTime)
-		d.Exec(t, "INSERT INTO config_info (data_id, gmt_create, gmt_modified, group_id, tenant_id, content, encrypted_data_key) "+
-			"VALUES ('"+dataID+"', '"+at+"', '"+at+"', 'G', '', 'x', '')")
-		_, stop = open(t, o)
-		stop()
+	if err != nil {
+		t.Fatal(err)
 	}
-	s, stop := open(t, o)
-	defer stop()
-	for dataID, want := range map[string]bool{"before": false, "after": true} {
-		key := configs.Key{Group: "G", DataID: dataID}
-		s.Refresh(t.Context(), key)
-		if c, err := s.Configurations().Get(configs.Name{Key: key}); err != nil || c == nil || c.Direct != want {
-			t.Errorf("%s: %+v, %v", dataID, c, err)
+	for _, direct := range []bool{true, false} {
+		s, stop := open(t, options(t, d))
+		if c, err := s.Configurations().Get(name); err != nil || c == nil || c.Direct != direct || c.IP != by.IP {
+			t.Errorf("want direct = %t: %+v, %v", direct, c, err)
 		}
+		stop()
+		d.Exec(t, "UPDATE config_info SET src_ip = '10.0.0.1'") // MySQL compares it as equal to the marked address
 	}
 }
 
