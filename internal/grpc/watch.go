@@ -114,7 +114,7 @@ func (c *client) watch(r *request, of *watchable, limits WatchLimits) (response,
 // claim records the keys that the client says it has. Each stale one becomes a push, so they have a
 // budget; the client reports the rest again when it renews the watch. c.watchMu must be held.
 func (w *watch) claim(keys []string) {
-	budget := maxStaleBytes
+	s, budget := w.client.server, maxStaleBytes
 	for _, other := range w.client.watches {
 		budget -= other.staleBytes
 	}
@@ -125,7 +125,8 @@ func (w *watch) claim(keys []string) {
 			continue
 		}
 		if !w.visible(r) {
-			if w.staleBytes+len(key)+pushOverhead > budget {
+			merelyMissing := s.canRead(w.user, r) && !w.of.deleted(&s.cfg, r) // the store may wait for its restore
+			if merelyMissing || w.staleBytes+len(key)+pushOverhead > budget {
 				continue
 			}
 			w.staleBytes += len(key) + pushOverhead

@@ -12,6 +12,8 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/configs"
+	"nactor/internal/configs/center"
+	"nactor/internal/configs/configstest"
 	"nactor/internal/naming"
 )
 
@@ -164,9 +166,30 @@ func TestWatchServices(t *testing.T) {
 	})
 }
 
+func TestWatchOfEmptyStoreRemovesNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newMemRig(t, nil)
+		p := r.dial()
+		p.setup()
+		for range 2 { // the client renews its watch
+			p.call(typeConfigWatch, watchBody("public>>G>>*", false, "a+G+public"))
+			p.expectPushes()
+		}
+		r.setConfig("", "a", "restored")
+		p.expectPushes("CONFIG_CHANGED a+G+public")
+		r.setConfig("", "a", "")
+		p.expectPushes("DELETE_CONFIG a+G+public")
+	})
+}
+
+// With a database, each config that is missing is removed.
 func TestWatchBoundsStaleKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		p := newMemRig(t, nil).dial()
+		shared, err := center.New(center.Config{Store: &configstest.Memory{}, SharedStore: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		p := newMemRig(t, func(c *Config) { c.Configs = shared }).dial()
 		p.setup()
 		const size = 250
 		for group := range 4 {

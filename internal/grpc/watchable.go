@@ -48,11 +48,12 @@ func matchPart(pattern, s string) bool {
 
 // watchable describes configs or services to a fuzzy watch.
 type watchable struct {
-	kind   auth.Kind
-	find   func(*Config, pattern) []auth.Resource // the matching names; they need not exist
-	exists func(*Config, auth.Resource) bool
-	key    func(auth.Resource) string // the name as clients spell it
-	parse  func(key string) (r auth.Resource, valid bool)
+	kind    auth.Kind
+	find    func(*Config, pattern) []auth.Resource // the matching names; they need not exist
+	exists  func(*Config, auth.Resource) bool
+	deleted func(*Config, auth.Resource) bool // whether a missing name may be reported as removed
+	key     func(auth.Resource) string        // the name as clients spell it
+	parse   func(key string) (r auth.Resource, valid bool)
 
 	// The vocabulary of the pushes.
 	module, listType, changeType string
@@ -74,6 +75,9 @@ var watchableConfigs = &watchable{
 	exists: func(cfg *Config, r auth.Resource) bool {
 		e := cfg.Configs.Entry(configs.NewKey(r.Namespace, r.Group, r.Name))
 		return e != nil && e.Main != nil
+	},
+	deleted: func(cfg *Config, r auth.Resource) bool {
+		return cfg.Configs.AnnouncesAbsence(configs.NewKey(r.Namespace, r.Group, r.Name))
 	},
 	key: func(r auth.Resource) string {
 		return groupKeyEscaper.Replace(r.Name) + "+" + groupKeyEscaper.Replace(r.Group) + "+" + groupKeyEscaper.Replace(r.Namespace)
@@ -106,7 +110,8 @@ var watchableServices = &watchable{
 		v := cfg.Reader.View(serviceKey(r))
 		return v != nil && len(v.Instances) > 0
 	},
-	key: func(r auth.Resource) string { return serviceKey(r).String() },
+	deleted: func(*Config, auth.Resource) bool { return true },
+	key:     func(r auth.Resource) string { return serviceKey(r).String() },
 	parse: func(key string) (auth.Resource, bool) {
 		namespace, group, name := splitKey(key, "@@")
 		k := naming.Key{Namespace: namespace, Group: group, Name: name}

@@ -29,9 +29,21 @@ func (s *Service) outdates(k configs.Key, e *configs.Entry, c configs.Caller, md
 	if !e.Outdates(c, md5) {
 		return false
 	}
-	_, withdrawn := s.withdrawn[k]
 	losesCopy := e.MD5(c) == "" && len(md5) == md5Length
-	return !losesCopy || withdrawn || s.cfg.SharedStore
+	return !losesCopy || s.announcesAbsence(k)
+}
+
+// AnnouncesAbsence reports whether clients may be told that a missing config was deleted.
+func (s *Service) AnnouncesAbsence(k configs.Key) bool {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.announcesAbsence(k)
+}
+
+// announcesAbsence is [Service.AnnouncesAbsence] with s.mu held.
+func (s *Service) announcesAbsence(k configs.Key) bool {
+	_, withdrawn := s.withdrawn[k]
+	return withdrawn || s.cfg.SharedStore
 }
 
 // readWithdrawal returns when the history says that a config was withdrawn (Unix ms), or 0. e is its
