@@ -163,12 +163,10 @@ func (r *request) showConfig() error {
 	resp := struct {
 		configResponse
 		configDetails
-		DirectVersion string `json:"directVersion,omitempty"`
+		Direct bool `json:"direct,omitempty"`
 	}{configResponse: r.configResponseOf(c), configDetails: configDetailsOf(c)}
 	resp.MD5 = &c.MD5
-	if r.fromDirectory() {
-		resp.DirectVersion = c.DirectVersion()
-	}
+	resp.Direct = c.Direct && r.fromDirectory()
 	return r.marshal(resp)
 }
 

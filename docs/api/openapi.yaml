@@ -2543,7 +2543,7 @@ paths:
         schema: {type: boolean, default: false}
       - name: show
         in: query
-        description: '`all` returns the config with all its metadata. With the header `Nactor-Directory`, `directVersion` identifies a version that a client other than `nactor config apply` has published.'
+        description: '`all` returns the config with all its metadata. With the header `Nactor-Directory`, `direct` is true if a client other than `nactor config apply` has published the content.'
         schema: {type: string}
       - name: beta
         in: query

@@ -3,7 +3,6 @@ package configs
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"iter"
 	"math"
 	"slices"
@@ -69,17 +68,8 @@ const (
 )
 
 // DirectoryHeader marks the HTTP requests of nactor config pull and apply. Their writes are [Applied],
-// and their reads get the [Config.DirectVersion].
+// and their reads learn whether a version is [Direct].
 const DirectoryHeader = "Nactor-Directory"
-
-// DirectVersion identifies a [Direct] version, and is "" for others. The MD5 alone would not tell a
-// rollback from the version that it restores.
-func (c *Config) DirectVersion() string {
-	if !c.Direct {
-		return ""
-	}
-	return fmt.Sprintf("%d-%s", c.Modified, c.MD5)
-}
 
 // Author identifies who made a change.
 type Author struct{ User, IP string }
@@ -187,7 +177,10 @@ func (p *Publish) Apply(current *Config, at int64) (Changes, error) {
 	next.MD5 = MD5(next.Content)
 	next.Created = cmp.Or(p.Created, next.Created)
 	p.setDetails(&next)
-	next.Direct = p.Source == Direct && p.Variant == Main
+	newContent := current == nil || next.Content != current.Content
+	if newContent || p.Source == Applied { // a new description is no hotfix, and hides none
+		next.Direct = p.Source == Direct && p.Variant == Main
+	}
 	if current != nil && same(current, &next) {
 		if current.Direct && p.Source == Applied {
 			return Changes{Write: []*Config{&next}}, nil

@@ -58,8 +58,8 @@ type configResponse struct {
 	Content, MD5, EncryptedDataKey           string
 	Type, AppName, Desc, Use, Effect, Schema string
 	ConfigTags, BetaIPs                      string
-	Decrypted                                bool   // set only by Nactor
-	DirectVersion                            string // likewise
+	ModifyTime                               derbyTime
+	Decrypted, Direct                        bool // set only by Nactor
 }
 
 // ConfigState is what a server has under one key.
@@ -80,8 +80,14 @@ type ConfigState struct {
 // Decrypted reports whether the server is Nactor, and encrypts and decrypts the config.
 func (s *ConfigState) Decrypted() bool { return s.main.Decrypted }
 
-// DirectVersion returns the [configs.Config.DirectVersion]. Only a [ConfigAPI] gets it, and only from Nactor.
-func (s *ConfigState) DirectVersion() string { return s.main.DirectVersion }
+// Direct reports whether the version is [configs.Direct]. Only a [ConfigAPI] learns that, and only from Nactor.
+func (s *ConfigState) Direct() bool { return s.main.Direct }
+
+// Version identifies the version of the config, on nodes of any release. The MD5 alone would not tell a
+// rollback from the version that it restores.
+func (s *ConfigState) Version() string {
+	return fmt.Sprintf("%d-%s", s.main.ModifyTime.UnixMilli(), s.main.MD5)
+}
 
 // DataKey returns the key that the config is stored with, or "".
 func (s *ConfigState) DataKey() string { return s.main.EncryptedDataKey }

@@ -185,7 +185,9 @@ func (s *SyncAPI) HasConfig(ctx context.Context, k configs.Key) (bool, error) {
 // Changed reports whether a config, apart from its gray releases, has changed since state was read.
 func (s *SyncAPI) Changed(ctx context.Context, k configs.Key, state *ConfigState) (bool, error) {
 	main, err := s.mainConfig(ctx, nameOf(k))
-	return *cmp.Or(main, &configResponse{}) != state.main, err
+	now := *cmp.Or(main, &configResponse{})
+	now.ModifyTime = state.main.ModifyTime // in Nacos, a publication that changes nothing advances it
+	return now != state.main, err
 }
 
 // PutConfig publishes a config or gray release under a key. If md5 is set, the current content must

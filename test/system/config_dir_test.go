@@ -238,6 +238,25 @@ func TestConfigsAsCode(t *testing.T) {
 		d.run("apply DIR --prune", 8, "to lose them\nG/new\n")
 	})
 
+	t.Run("pull-through-old-node", func(t *testing.T) {
+		d := newConfigDir(t, server)
+		d.publish("G", "a", "1", "")
+		d.publish("G", "b", "1", "")
+		target, err := url.Parse("http://" + strings.TrimPrefix(server, "http://"))
+		noError(t, err)
+		old := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+			r.SetURL(&url.URL{Scheme: target.Scheme, Host: target.Host})
+			r.Out.Header.Del("Nactor-Directory") // 0.8.0 ignores it
+		}})
+		defer old.Close()
+		through := d
+		through.server = old.URL
+		through.run("pull DIR", 0)
+		d.write("G/a", "2")
+		d.run("delete b -g G", 0)
+		d.run("apply DIR", 0, "applied: update G/a", "G/b was pulled, so its creation undoes a later deletion")
+	})
+
 	t.Run("gray-releases", func(t *testing.T) {
 		d := newConfigDir(t, server)
 		d.publish("G", "a", "1", "")

@@ -159,7 +159,7 @@ func (p *Plan) add(ctx context.Context, local *checkout, k configs.Key, o Option
 		}
 	}
 	c.describe()
-	c.Hotfix = c.state.DirectVersion() != "" && !local.record.pulled(c.Name, c.state)
+	c.Hotfix = c.state.Direct() && !local.record.pulled(c.Name, c.state)
 	if c.Diff == "" && len(c.Attributes) == 0 {
 		p.Unchanged++
 		if c.Hotfix { // the directory has taken it over
@@ -173,6 +173,9 @@ func (p *Plan) add(ctx context.Context, local *checkout, k configs.Key, o Option
 	samePlace := local.record.Namespace == configs.Namespace(k.Namespace)
 	if c.Action == Update && c.Diff != "" && samePlace && unedited {
 		local.note("%s is as it was pulled, so its update undoes a later change on the server", f.path)
+	}
+	if c.Action == Create && samePlace && local.record.Files[f.path] != "" { // no hotfix: --prune may have deleted it
+		local.note("%s was pulled, so its creation undoes a later deletion on the server", f.path)
 	}
 	if c.before != nil {
 		c.GrayReleases, c.Rollout, err = p.server.GrayReleases(ctx, c.state)

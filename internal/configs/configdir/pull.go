@@ -68,7 +68,7 @@ func Pull(ctx context.Context, server *nacosclient.ConfigAPI, scope Scope, dir s
 		return nil, err
 	}
 	byName, texts := map[Name]*backup.Config{}, map[Name]string{}
-	next := record{Scope: scope, Files: map[string]string{}, Direct: map[string]string{}}
+	next := record{Scope: scope, Files: map[string]string{}, Versions: map[string]string{}}
 	for n, k := range keys {
 		state, config, err := read(ctx, server, k)
 		if err != nil {
@@ -76,9 +76,7 @@ func Pull(ctx context.Context, server *nacosclient.ConfigAPI, scope Scope, dir s
 		}
 		if config != nil { // or it was deleted just now
 			byName[n], texts[n] = config, config.Content
-		}
-		if version := state.DirectVersion(); version != "" {
-			next.Direct[n.String()] = version
+			next.Versions[n.String()] = state.Version()
 		}
 		if config != nil && state.Decrypted() { // no secret goes into a repository as plain text
 			config.EncryptedDataKey = state.DataKey()

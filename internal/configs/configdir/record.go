@@ -20,19 +20,17 @@ const recordFile = ".nactor-pull.json"
 type record struct {
 	Scope
 	Files map[string]string `json:"files"` // MD5 by path
-	// Direct has the [configs.Config.DirectVersion] of the pulled configs that have one, by name. It is
-	// nil if 0.8.0 has made the pull.
-	Direct map[string]string `json:"direct"`
+	// Versions has each [nacosclient.ConfigState.Version] by name. It is nil if 0.8.0 has made the pull.
+	Versions map[string]string `json:"versions"`
 }
 
-// pulled reports whether the direct version of a config is the one that was pulled.
+// pulled reports whether the server's version of a config is the one that was pulled.
 func (r record) pulled(n Name, state *nacosclient.ConfigState) bool {
-	version := state.DirectVersion()
-	if r.Direct == nil {
-		_, md5, _ := strings.Cut(version, "-")
+	if r.Versions == nil {
+		_, md5, _ := strings.Cut(state.Version(), "-")
 		return md5 == r.Files[pathsOf([]Name{n})[n]]
 	}
-	return version == r.Direct[n.String()]
+	return state.Version() == r.Versions[n.String()]
 }
 
 // PulledFrom returns the scope of the last pull into dir. It is zero if there was none.

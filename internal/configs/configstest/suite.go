@@ -278,6 +278,14 @@ func checkSources(t *testing.T, s configs.Store, now int64) {
 			t.Errorf("step %d: %+v, %v", i, c, err)
 		}
 	}
+	for i, content := range []string{"c", "d"} { // only a change of the content makes a version direct
+		for j, desc := range []string{"first", "second"} {
+			publish(t, s, configs.Publish{Name: name, Content: content, Desc: &desc, Source: configs.Direct}, now+int64(6+2*i+j)*second)
+			if c, err := s.Get(name); err != nil || c.Direct != (content == "d") {
+				t.Errorf("content %s with the %s description: %+v, %v", content, desc, c, err)
+			}
+		}
+	}
 	if err := s.Change(t.Context(), []configs.Name{name}, func([]*configs.Config) (configs.Changes, error) {
 		return configs.Changes{Remove: []configs.Name{name}}, nil
 	}); err != nil {
