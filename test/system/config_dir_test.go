@@ -242,10 +242,8 @@ func TestConfigsAsCode(t *testing.T) {
 		d := newConfigDir(t, server)
 		d.publish("G", "a", "1", "")
 		d.publish("G", "b", "1", "")
-		target, err := url.Parse("http://" + strings.TrimPrefix(server, "http://"))
-		noError(t, err)
 		old := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
-			r.SetURL(&url.URL{Scheme: target.Scheme, Host: target.Host})
+			r.SetURL(&url.URL{Scheme: "http", Host: server})
 			r.Out.Header.Del("Nactor-Directory") // 0.8.0 ignores it
 		}})
 		defer old.Close()
