@@ -72,7 +72,7 @@ func TestDrain(t *testing.T) {
 	}
 	hasStaleNode := rewriting(`"filtered"`, `"staleNodes":["127.0.0.9:8848"],$0`)
 	hasDownNode := rewriting(`"filtered"`, `"downNodes":["127.0.0.9:8848"],$0`)
-	in1XMode := rewriting(`"canKeep":true`, `"canKeep":false,"cannotKeep":"not in 1.x mode"`)
+	in1XMode := rewriting(`"in1xMode":false(.*)"canKeep":true`, `"in1xMode":true$1"canKeep":false,"cannotKeep":"not in 1.x mode"`)
 	hasOlderNode := rewriting(`"coversNewPorts":true`, `"coversNewPorts":false`)
 
 	for _, step := range []struct {

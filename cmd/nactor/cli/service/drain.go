@@ -33,6 +33,7 @@ type drain struct {
 	keep      time.Duration // 0 once the server has said that it cannot keep a drain
 	keepGiven bool
 	wholeHost bool // the address has no port
+	in1XMode  bool
 }
 
 func drainCommand() *cobra.Command {
@@ -84,6 +85,7 @@ func describeKeep(until int64) string {
 }
 
 func (d *drain) targets(_ context.Context, host admin.Host) ([]adminapi.HostInstance, error) {
+	d.in1XMode = host.In1XMode
 	if !host.CanKeep {
 		if d.keepGiven && d.keep > briefKeep {
 			return nil, exit.Conflictf("%s, so nothing was changed: finish the upgrade, or omit --keep", cli.Sanitize(host.CannotKeep))
@@ -107,7 +109,7 @@ func (d *drain) plan(in adminapi.HostInstance) hostPlan {
 	switch {
 	case in.Enabled:
 		return hostPlan{text: "take offline", needed: true, takesLast: in.Last}
-	case d.keep == 0:
+	case d.keep == 0 && (in.Drained || d.in1XMode):
 		return hostPlan{text: "none: already offline"}
 	case in.NewPort && d.wholeHost: // with a drain of its own, undrain would wait for its predecessor too
 		return hostPlan{text: "none: already offline, at a new port"}
@@ -118,8 +120,11 @@ func (d *drain) plan(in adminapi.HostInstance) hostPlan {
 }
 
 func (d *drain) notes(host admin.Host) []string {
-	if d.keep == 0 {
+	if host.In1XMode {
 		return []string{laterServices, "The cluster is in 1.x mode: an instance is online as soon as it registers again."}
+	}
+	if d.keep == 0 {
+		return []string{laterServices, "An instance that is stopped for over 60 s (by default) comes back online: " + cli.Sanitize(host.CannotKeep) + "."}
 	}
 	notes := []string{laterServices, fmt.Sprintf("The drain is %s, even while the instances are gone. To end it, run undrain.",
 		describeKeep(time.Now().Add(d.keep).UnixMilli()))}
