@@ -28,11 +28,17 @@ func DrainedHostsOf(overrides map[Addr]*Override) (hosts DrainedHosts) {
 func (d DrainedHosts) Has(ip string) bool { return len(d) > 0 && d[ipaddr.Canonical(ip)] }
 
 // Cover returns the override that applies at an address whose own override is o, which may be nil.
-// 1.x brings every registration online, so there the result is always o.
+// 1.x brings every registration online, so there the result is always o. A drain replaces the
+// overrides that say online, so such an override is newer: a node of 0.8.0 has written it.
 func (d DrainedHosts) Cover(model DataModel, a Addr, o *Override) *Override {
-	if model == V1 || !d.Has(a.IP) {
+	if model == V1 || !d.Has(a.IP) || o.SetsEnabled() && o.Enabled {
 		return o
 	}
+	return o.TakenOffline()
+}
+
+// TakenOffline returns a copy of o that says offline. o may be nil.
+func (o *Override) TakenOffline() *Override {
 	covered := Override{Weight: 1, InheritsWeight: true}
 	if o != nil {
 		covered = *o

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"time"
+
 	"nactor/internal/naming"
 	"nactor/internal/sys/ipaddr"
 )
@@ -47,22 +49,61 @@ func (t *step) drainNewPorts() {
 	}
 }
 
+// drainOnlineOverrides takes the addresses of a host offline whose overrides say online. See
+// [naming.DrainedHosts.Cover].
+func (t *step) drainOnlineOverrides(ip string) {
+	for addr, o := range t.overrides {
+		if o.SetsEnabled() && o.Enabled && ipaddr.Equal(addr.IP, ip) {
+			t.setOverride(addr, *o.TakenOffline())
+		}
+	}
+}
+
 // endHostDrain limits the drain of a host to the addresses that it has covered so far. It precedes
 // whatever brings one of them online.
-func (t *step) endHostDrain(ip string) {
-	if !t.drainedHosts.Has(ip) {
+func (t *step) endHostDrain(online naming.Addr) {
+	if !t.drainedHosts.Has(online.IP) {
 		return
 	}
 	t.drainNewPorts()
+	var stopped []naming.Addr
+	successors := map[naming.Addr]bool{}
 	for addr, o := range t.overrides {
-		if o.WholeHost && ipaddr.Equal(addr.IP, ip) {
-			limited := *o.Override
-			limited.WholeHost = false
-			o.Override = &limited
-			t.overrides[addr] = o
-			t.persist(naming.Record{Kind: naming.RecordOverride, Addr: addr, Override: &limited})
+		switch {
+		case !ipaddr.Equal(addr.IP, online.IP):
+		case o.WholeHost:
+			t.limitDrain(addr)
+			if o.orphaned {
+				stopped = append(stopped, addr)
+			}
+		case o.Offline() && o.KeptUntil == 0 && !o.orphaned:
+			successors[addr] = true
 		}
 	}
+	// With fewer new ports than stopped ones, an application may still be under maintenance.
+	if t.model != naming.V1 && successors[online] && len(successors) >= len(stopped) {
+		for _, addr := range stopped {
+			t.reset(naming.Reset{Addr: addr, OfflineOnly: true})
+		}
+	}
+}
+
+// limitDrain limits the override at an address to that address.
+func (t *step) limitDrain(addr naming.Addr) {
+	o := t.overrides[addr]
+	o.Override = new(*o.Override)
+	o.WholeHost = false
+	t.overrides[addr] = o
+	t.persist(naming.Record{Kind: naming.RecordOverride, Addr: addr, Override: o.Override})
 	t.overridesChanged(true)
 	t.emit(naming.InstanceMetadataChanged, nil)
+}
+
+// hostDrainExpired reports whether an override covers its host although its deadline has passed.
+func (t *step) hostDrainExpired(o override) bool { return o.WholeHost && t.reached(t.keptUntil(o)) }
+
+// keptUntil returns the deadline of a kept override on this node's clock.
+func (t *step) keptUntil(o override) naming.Instant {
+	left := time.UnixMilli(o.KeptUntil).Sub(t.env.ClusterTime())
+	return t.env.Now.Add(min(left, naming.MaxKeep))
 }

@@ -27,7 +27,7 @@ func (t *step) update(c naming.Update) {
 			t.key.Namespace, t.key.Namespace, t.key.Group, t.key.Name, c.Ephemeral)
 	case !v1:
 		if !c.Override.Offline() {
-			t.endHostDrain(c.IP)
+			t.endHostDrain(c.Addr)
 		}
 		t.setOverride(c.Addr, c.Override)
 	case len(t.at(c.Addr)) == 0:
@@ -67,7 +67,7 @@ func (t *step) patch(c naming.Patch) {
 		t.undoOfflineEdit(c.Addr)
 	}
 	if c.Enabled != nil && *c.Enabled {
-		t.endHostDrain(c.IP)
+		t.endHostDrain(c.Addr)
 	}
 	for i, in := range at {
 		o, healthy := t.editBase(in), in.Healthy
@@ -90,6 +90,9 @@ func (t *step) patch(c naming.Patch) {
 			healthy = *c.Healthy
 		}
 		t.edit(t.search(c.Addr)+i, o, healthy)
+	}
+	if c.WholeHost && t.Err == nil {
+		t.drainOnlineOverrides(c.IP)
 	}
 }
 
@@ -123,7 +126,7 @@ func onlyMirrored(at []*naming.Instance) bool { return len(at) == 1 && at[0].Cli
 
 // reset hands an address back to its application.
 func (t *step) reset(c naming.Reset) {
-	t.endHostDrain(c.IP)
+	t.endHostDrain(c.Addr)
 	t.undoOfflineEdit(c.Addr)
 	switch old := t.overrides[c.Addr]; {
 	case !c.OfflineOnly:
@@ -215,7 +218,7 @@ func (t *step) replace(i int, in *naming.Instance) {
 // persistent counterpart at that address still uses the override, its values become part of that
 // registration.
 func (t *step) flattenOverride(addr naming.Addr) {
-	t.endHostDrain(addr.IP) // or the next switch to 2.0 would take the instance offline
+	t.endHostDrain(addr) // or the next switch to 2.0 would take the instance offline
 	if _, ok := t.overrides[addr]; !ok {
 		return
 	}

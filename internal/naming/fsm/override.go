@@ -27,6 +27,7 @@ func (t *step) setOverride(addr naming.Addr, o naming.Override) {
 	}
 	if o.WholeHost {
 		t.drainNewPorts()
+		t.scheduleTick(t.env.Now) // which schedules the end of the drain
 	}
 }
 

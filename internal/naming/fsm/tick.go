@@ -38,8 +38,15 @@ func (t *step) tick() {
 		if t.overrideExpired(o) && !t.holdsBack(addr) {
 			t.deleteOverride(addr)
 			t.emit(naming.InstanceMetadataChanged, nil)
-		} else if t.needsRefresh(addr) {
+			continue
+		}
+		if t.needsRefresh(addr) {
 			t.refreshOverride(addr)
+		}
+		if expired := t.hostDrainExpired(o); expired && t.env.WritePending {
+			t.scheduleTick(t.env.Now.Add(refreshRetry))
+		} else if expired {
+			t.limitDrain(addr)
 		}
 	}
 	if !t.Changed && t.serviceExpired() {
@@ -55,7 +62,7 @@ func (t *step) tickWouldChange() bool {
 		}
 	}
 	for addr, o := range t.overrides {
-		if t.overrideExpired(o) || t.needsRefresh(addr) {
+		if t.overrideExpired(o) || t.needsRefresh(addr) || t.hostDrainExpired(o) {
 			return true
 		}
 	}
@@ -85,8 +92,7 @@ func (t *step) overrideExpired(o override) bool {
 		deadline = max(deadline, t.env.LastUnreachable.Add(max(ttl, unreachableOverrideGrace)))
 	}
 	if o.KeptUntil != 0 {
-		left := time.UnixMilli(o.KeptUntil).Sub(t.env.ClusterTime())
-		deadline = max(deadline, t.env.Now.Add(min(left, naming.MaxKeep)))
+		deadline = max(deadline, t.keptUntil(o))
 	}
 	return t.reached(nextSweep(deadline, t.env.Rules.OverrideSweep))
 }
