@@ -65,6 +65,9 @@ func TestUndrainWait(t *testing.T) {
 		"a service was removed afterwards":    {before: []string{"POST a 80", "POST b 80", drain, undrain, "DELETE b 80"}, text: online},
 		"back at another port":                {before: []string{"POST a 80", drain, "DELETE a 80", "POST a 81"}, text: online},
 		"drained again at another port":       {before: []string{"POST a 80", drain, "DELETE a 80", "POST a 81", drain}, text: online},
+		"a port was gone before the drain": {
+			before: []string{"POST a 80", drain, "DELETE a 80", "POST a 81", "online a", drain}, text: online,
+		},
 		"one of two is back at another port": {
 			before: []string{"POST a 80", "POST a 81", drain, "DELETE a 80", "DELETE a 81", "POST a 82"}, code: exit.Partial, text: "a: 1 of 2",
 		},

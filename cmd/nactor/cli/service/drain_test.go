@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/adminapi"
+	"nactor/internal/events"
 	"nactor/internal/nacosclient/admin"
 )
 
@@ -48,5 +50,48 @@ func TestUnmarkedNewPortIsNotExpectedBesideItsPredecessor(t *testing.T) {
 	e.addListed([]adminapi.HostInstance{moved, old}, true)
 	if ports := e[slotOf(old).service]; len(ports) != 1 {
 		t.Errorf("got the ports %v, want only 80", ports)
+	}
+}
+
+// A node of 0.8.0 cannot keep a drain while it does not know the release of another member.
+func TestDrainThatCannotBeKeptHoldsBackAWarmingInstance(t *testing.T) {
+	for _, in1XMode := range []bool{false, true} {
+		d, host := new(drain), admin.Host{Instances: []adminapi.HostInstance{{RegisteredOffline: true}}, In1XMode: in1XMode, CannotKeep: "a member is down"}
+		if _, err := d.targets(t.Context(), host); err != nil {
+			t.Fatal(err)
+		}
+		plan, notes := d.plan(host.Instances[0]), strings.Join(d.notes(host), " ")
+		if plan.needed == in1XMode || strings.Contains(notes, "1.x mode") != in1XMode || strings.Contains(notes, host.CannotKeep) == in1XMode {
+			t.Errorf("in 1.x mode=%t: got the plan %q and the notes %q", in1XMode, plan.text, notes)
+		}
+	}
+}
+
+func TestUndrainExpectsOnlyThePortsOfTheLastDrain(t *testing.T) {
+	type listed = []adminapi.HostInstance
+	var (
+		offline = func(port int) events.Event { return events.Event{Kind: events.InstanceOffline, Port: port} }
+		removed = func(port int) events.Event { return events.Event{Kind: events.InstanceRemoved, Port: port} }
+		absent  = adminapi.HostInstance{Port: 80, Drained: true, KeptUntil: 1, Absent: true}
+		kept    = adminapi.HostInstance{Port: 81, Drained: true, KeptUntil: 1}
+		unkept  = adminapi.HostInstance{Port: 81, Drained: true}
+	)
+	for name, tt := range map[string]struct {
+		instances listed
+		timeline  []events.Event
+		want      int
+	}{
+		"gone before the drain":         {listed{absent, kept}, []events.Event{offline(80), removed(80), offline(81)}, 1},
+		"stopped during the drain":      {listed{absent, kept}, []events.Event{offline(80), offline(81), removed(80)}, 2},
+		"a new port outlasts the drain": {listed{unkept}, []events.Event{offline(80), removed(80)}, 1},
+		"no timeline":                   {listed{absent, kept}, nil, 2},
+	} {
+		slices.Reverse(tt.timeline)
+		e := expectation{}
+		e.addListed(drainedLast(tt.instances, tt.timeline), true)
+		e.addStopped(tt.timeline)
+		if ports := e[slotOf(kept).service]; len(ports) != tt.want {
+			t.Errorf("%s: got the ports %v, want %d", name, ports, tt.want)
+		}
 	}
 }

@@ -62,7 +62,32 @@ func (e expectation) addListed(instances []adminapi.HostInstance, beforeUndrain 
 	}
 }
 
-// stopEvents are the kinds that [expectation.addStopped] needs.
+func slotOfEvent(event events.Event) slot {
+	return slot{serviceID{event.Namespace, event.Group + "@@" + event.Service}, event.Port, event.Cluster}
+}
+
+// drainedLast returns the instances that count for the last drain of their services. It omits those
+// that were gone before that drain, and those that have started during it.
+func drainedLast(instances []adminapi.HostInstance, newestFirst []events.Event) []adminapi.HostInstance {
+	drained := map[serviceID]bool{}
+	wentOffline, goneBefore := map[slot]bool{}, map[slot]bool{}
+	for _, event := range newestFirst {
+		s := slotOfEvent(event)
+		if _, seen := goneBefore[s]; !seen {
+			goneBefore[s] = event.Kind == events.InstanceRemoved && drained[s.service]
+		}
+		if event.Kind == events.InstanceOffline {
+			drained[s.service], wentOffline[s] = true, true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(instances), func(in adminapi.HostInstance) bool {
+		s := slotOf(in)
+		startedDuring := drained[s.service] && !wentOffline[s] && in.KeptUntil == 0
+		return startedDuring || in.Absent && goneBefore[s]
+	})
+}
+
+// stopEvents are the kinds that [drainedLast] and [expectation.addStopped] need.
 const stopEvents = "instance.offline,instance.online,instance.removed"
 
 // addStopped adds the instances that were stopped during the host's last drain. Only the timeline knows them
@@ -70,7 +95,7 @@ const stopEvents = "instance.offline,instance.online,instance.removed"
 func (e expectation) addStopped(newestFirst []events.Event) {
 	offline, stopped := map[slot]bool{}, map[slot]bool{}
 	for _, event := range slices.Backward(newestFirst) {
-		s := slot{serviceID{event.Namespace, event.Group + "@@" + event.Service}, event.Port, event.Cluster}
+		s := slotOfEvent(event)
 		switch event.Kind {
 		case events.InstanceOffline:
 			clear(stopped) // what was gone before this drain is gone for good

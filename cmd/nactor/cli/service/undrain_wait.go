@@ -110,11 +110,13 @@ func (w *undrainWait) attempt(cmd *cobra.Command, deadline time.Time) error {
 		return err
 	}
 	steps := w.planAll(host)
-	w.expected.addListed(host.Instances, !w.started)
+	w.expected.addListed(host.Instances, false)
 	if w.started {
 		w.applyPending(ctx, steps)
 	} else {
-		w.expected.addStopped(w.latestEvents(ctx, stopEvents, events.MaxLimit))
+		timeline := w.latestEvents(ctx, stopEvents, events.MaxLimit)
+		w.expected.addListed(drainedLast(host.Instances, timeline), true)
+		w.expected.addStopped(timeline)
 		err = w.run(cmd, host, steps)
 		w.started = err == nil || exit.Code(err) == exit.Partial
 	}
