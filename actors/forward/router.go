@@ -197,9 +197,9 @@ func (r *Router) acceptBeat(owner string, key naming.Key, b naming.Beat) (naming
 	switch {
 	case in != nil, view == nil:
 	case r.cfg.Services.Backlog(): // services are spread evenly, so the owner has one too
-		in = revivable(view, b.Addr, now.Add(-naming.BacklogGrace))
+		in = r.revivable(view, b.Addr, now.Add(-naming.BacklogGrace))
 	case r.congested(owner):
-		in = revivable(view, b.Addr, now)
+		in = r.revivable(view, b.Addr, now)
 	}
 	if in == nil {
 		return naming.Result{}, false
@@ -210,10 +210,10 @@ func (r *Router) acceptBeat(owner string, key naming.Key, b naming.Beat) (naming
 
 // revivable returns the instance at addr if a forwarded heartbeat reaches the owner before that
 // removes it, and otherwise nil.
-func revivable(v *naming.View, addr naming.Addr, now naming.Instant) *naming.Instance {
+func (r *Router) revivable(v *naming.View, addr naming.Addr, now naming.Instant) *naming.Instance {
 	in := v.DataModel.Lookup(v.All(), addr, true)
 	if in == nil || in.Client != nil || in.Clock == nil ||
-		now.Since(in.Clock.TimeoutStart())+timeouts.MaxPause > naming.DeleteTimeout(in.Metadata) {
+		now.Since(in.Clock.TimeoutStart())+timeouts.MaxPause > r.cfg.Views.DeleteTimeout(in) {
 		return nil
 	}
 	return in

@@ -231,19 +231,22 @@ func TestHeartbeats(t *testing.T) {
 // them, unless the instance may be removed before it arrives.
 func TestHeartbeatsOnACongestedLink(t *testing.T) {
 	for _, tt := range []struct {
-		health  naming.Health
-		silence time.Duration // since it got that state
-		atOnce  bool
+		health   naming.Health
+		silence  time.Duration // since it got that state
+		atOnce   bool
+		interval time.Duration // the switch clientBeatInterval
 	}{
-		{naming.Unhealthy, 10 * time.Second, true},
-		{naming.Unhealthy, 14 * time.Second, false},
-		{naming.Expired, 0, false},
+		{naming.Unhealthy, 10 * time.Second, true, 0},
+		{naming.Unhealthy, 14 * time.Second, false, 0},
+		{naming.Unhealthy, time.Minute, true, time.Minute},
+		{naming.Expired, 0, false, 0},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			w := startNodes(t, "b", "a", "b")
 			w.drop = func(_, _ string, m proto.Message) bool { _, ok := m.(*actorpb.Commands); return ok }
 			a, b, in := w.nodes["a"], w.nodes["b"], instance()
 			in.Clock = &naming.BeatClock{}
+			a.views.SetBeatInterval(tt.interval)
 			a.addInstance(in, tt.health)
 			time.Sleep(tt.silence)
 			var queued sync.WaitGroup

@@ -13,7 +13,7 @@ func (m *merger) stillBeating(listed *naming.Instance, r naming.Registration) bo
 		return false
 	}
 	lastBeat := listed.Clock.LastBeat()
-	return lastBeat != 0 && m.now.Since(lastBeat) < naming.DeleteTimeout(listed.Metadata)
+	return lastBeat != 0 && m.now.Since(lastBeat) < m.views.DeleteTimeout(listed)
 }
 
 // unconfirmedTimeout reports whether r has timed out on a node that has not seen both sides.

@@ -415,7 +415,7 @@ func (m *merger) instance(listed *naming.Instance, r naming.Registration) *namin
 	}
 	if clock != nil && r.Health != naming.Healthy && visible.Client == nil { // for the next owner
 		// A snapshot that 0.2.0 has stored does not say since when.
-		clock.ResetTimeout(max(clock.TimeoutStart(), cmp.Or(r.SilentSince, m.now.Add(-naming.DeleteTimeout(visible.Metadata)/2))))
+		clock.ResetTimeout(max(clock.TimeoutStart(), cmp.Or(r.SilentSince, m.now.Add(-m.views.DeleteTimeout(visible)/2))))
 	}
 	unsaved := !r.Ephemeral && listed.Unsaved == (listed.Healthy == healthy)
 	if visible.Healthy == healthy && visible.Unsaved == unsaved && visible.Late == late && visible.Version == r.Version &&

@@ -342,6 +342,19 @@ func TestHeartbeatsOutweighAnExpiry(t *testing.T) {
 	}
 }
 
+func TestRareHeartbeatsOutweighAnExpiry(t *testing.T) {
+	r, in := newRig(naming.V2), ephemeral("1.1.1.1", "a", 5)
+	r.SetBeatInterval(time.Minute)
+	in.Clock = &naming.BeatClock{}
+	in.Clock.RecordBeat(startTime.Add(-50 * time.Second))
+	r.merge(FromOwner, in.Registration())
+	expired := r.tombstone("1.1.1.1", "a", 20)
+	expired.HealthTime = 30
+	if r.merge(FromOwner, expired); r.listed() != "1.1.1.1a" {
+		t.Errorf("got %q listed, want the instance", r.listed())
+	}
+}
+
 // The owner decides the health of a persistent instance, but only the store decides that it exists.
 func TestHealthOfPersistentInstances(t *testing.T) {
 	r := newRig(naming.V2)

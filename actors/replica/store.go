@@ -43,6 +43,17 @@ type Views struct {
 	onPresence atomic.Pointer[func(naming.Key)]
 
 	onUnavailable func(key naming.Key, before, after *naming.View)
+
+	beatInterval atomic.Int64 // see [naming.Rules]
+}
+
+// SetBeatInterval sets the switch clientBeatInterval, on which the timeouts of instances depend.
+func (s *Views) SetBeatInterval(interval time.Duration) { s.beatInterval.Store(int64(interval)) }
+
+// DeleteTimeout returns how long after its last heartbeat an instance is removed.
+func (s *Views) DeleteTimeout(in *naming.Instance) time.Duration {
+	rules := naming.Rules{BeatInterval: time.Duration(s.beatInterval.Load())}
+	return rules.DeleteTimeout(in.Metadata)
 }
 
 // shard holds the services of one partition.

@@ -110,6 +110,7 @@ func (h *Host) Configure(cfg Config) {
 	// Bound once: each step needs them.
 	h.newVersion, h.processAlive, h.processLost = cfg.Time.Next, cfg.Views.ProcessAlive, cfg.Views.ProcessLost
 	h.rules.Store(cfg.Rules)
+	cfg.Views.SetBeatInterval(cfg.Rules.BeatInterval)
 	for i := range h.directory.shards {
 		h.directory.shards[i].reminders = newReminders(cfg.Clock.Now, h.remind)
 	}
@@ -129,6 +130,7 @@ func (h *Host) SetRules(r naming.Rules) {
 		r.CheckSince = max(r.CheckSince, h.cfg.Clock.Now().Add(shorter))
 	}
 	h.rules.Store(&r)
+	h.cfg.Views.SetBeatInterval(r.BeatInterval)
 }
 
 // MarkMemberUnreachable records that a cluster member is unreachable now. Overrides of instances

@@ -25,9 +25,15 @@ func AppendInstance(dst []byte, key naming.Key, in *naming.Instance, healthy boo
 	dst = appendGrouped(dst, key)
 	dst = append(dst, `","metadata":`...)
 	dst = AppendMetadata(dst, in.Metadata)
-	dst = appendIntField(dst, `,"instanceHeartBeatInterval":`, millis(in.Metadata, naming.MetaBeatInterval, naming.DefaultBeatInterval))
-	dst = appendIntField(dst, `,"instanceHeartBeatTimeOut":`, millis(in.Metadata, naming.MetaBeatTimeout, naming.DefaultBeatTimeout))
-	dst = appendIntField(dst, `,"ipDeleteTimeout":`, millis(in.Metadata, naming.MetaDeleteTimeout, naming.DefaultDeleteTimeout))
+	interval := millis(in.Metadata, naming.MetaBeatInterval, naming.DefaultBeatInterval)
+	unhealthy := millis(in.Metadata, naming.MetaBeatTimeout, naming.DefaultBeatTimeout)
+	deleted := millis(in.Metadata, naming.MetaDeleteTimeout, naming.DefaultDeleteTimeout)
+	if raised := min(unhealthy, deleted) <= interval; raised {
+		unhealthy, deleted = naming.BeatTimeout(in.Metadata).Milliseconds(), naming.DeleteTimeout(in.Metadata).Milliseconds()
+	}
+	dst = appendIntField(dst, `,"instanceHeartBeatInterval":`, interval)
+	dst = appendIntField(dst, `,"instanceHeartBeatTimeOut":`, unhealthy)
+	dst = appendIntField(dst, `,"ipDeleteTimeout":`, deleted)
 	if len(in.Metadata) == 0 {
 		dst = append(dst, `,"instanceIdGenerator":"simple"`...)
 	} else if g, ok := in.Metadata.Get(naming.MetaIDGenerator); ok {

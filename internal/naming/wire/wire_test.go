@@ -350,3 +350,11 @@ func TestOwnIDIsExchanged(t *testing.T) {
 		}
 	}
 }
+
+func TestListsReportRaisedTimeouts(t *testing.T) {
+	in := instance("1.1.1.1", "a", true, naming.MetadataOf(map[string]string{naming.MetaBeatInterval: "20000"}))
+	const want = `"instanceHeartBeatTimeOut":60000,"ipDeleteTimeout":120000`
+	if got := string(AppendInstance(nil, key, in, true)); !strings.Contains(got, want) {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
