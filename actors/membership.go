@@ -115,7 +115,7 @@ func (s *Services) watchLosses(ctx context.Context) {
 			}
 		case <-recheck.C:
 			changes := s.cfg.Views.ClusterChanges()
-			if changes != handled {
+			if changes != handled && !s.restart.pending.Load() { // the services are adopted afterwards
 				s.Host.RecheckConnections()
 			}
 			previous, handled = changes, previous

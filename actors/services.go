@@ -214,6 +214,8 @@ func (s *Services) Load(ctx context.Context, saved iter.Seq2[naming.Saved, error
 // call it once the server accepts heartbeats. With a million services it takes seconds; a command
 // that arrives meanwhile activates its service as usual.
 func (s *Services) Resume(ctx context.Context) {
+	s.cfg.Views.HoldLeases(false)
+	s.restart.pending.Store(false)
 	for p := 0; p < naming.Partitions && ctx.Err() == nil; p++ {
 		s.Host.Adopt(p)
 	}

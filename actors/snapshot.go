@@ -24,7 +24,8 @@ import (
 // partial lists. So every node snapshots its ephemeral instances and restores them at startup. They
 // time out as usual if their clients do not come back.
 
-// restart is the state of a node of a cluster between [Services.ReadSnapshot] and the first owner.
+// restart is the state of a node between [Services.ReadSnapshot] and [Services.Resume] or, in a
+// cluster, the first owner.
 type restart struct {
 	pending  atomic.Bool
 	starting map[string]bool // the processes of the peers that were seen before that
@@ -90,10 +91,10 @@ func SnapshotEntry(key naming.Key, all []naming.Registration) []byte {
 // Their instances do not time out before [Services.Resume] or, in a cluster, before a node serves.
 // Call it before the first [Services.SetTopology].
 func (s *Services) ReadSnapshot(src io.Reader) (int, error) {
+	s.restart.pending.Store(true)
+	s.cfg.Views.HoldLeases(true) // there is no node to reconnect to yet
 	if s.cfg.Peers != nil {
 		s.restart.starting = map[string]bool{}
-		s.restart.pending.Store(true)
-		s.cfg.Views.HoldLeases(true)                // there is no node to reconnect to yet
 		s.cfg.Views.SetProcesses(map[string]bool{}) // so that leases continue where they were
 	}
 	return readServices(src, s.cfg.Clock.Now, func(key naming.Key, all []naming.Registration) {

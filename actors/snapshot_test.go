@@ -27,6 +27,10 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+		p := naming.NewPublication(&naming.Client{ID: "c1", Node: before.Table.Process()}, before.NewVersion(), []*naming.Instance{instance(6, true)})
+		if _, err := before.Do(t.Context(), named(0), naming.Publish{Publication: p}); err != nil {
+			t.Fatal(err)
+		}
 		var file bytes.Buffer
 		writeDelta := func() {
 			if err := before.WriteChanges(&file); err != nil {
@@ -58,7 +62,7 @@ func TestSnapshotRestoresInstances(t *testing.T) {
 			listed := after.Listed(named(0), in.Addr())
 			return listed != nil && listed.Healthy
 		}
-		if !healthy(beats) || !healthy(abandoned) || !healthy(connected) || healthy(gone) || healthy(persistent) {
+		if !healthy(beats) || !healthy(abandoned) || !healthy(connected) || !healthy(p.Instances[0]) || healthy(gone) || healthy(persistent) {
 			t.Error("want exactly the ephemeral instances listed before the restart")
 		}
 		for range 7 {
