@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/name: nactor
     app.kubernetes.io/instance: "nactor"
   annotations:
-    checksum/pod: "a2988b45dc7c9cf3cef242e760e71ee2a41884428a1336b682980163ecffa8c0"
+    checksum/pod: "7f6e9daadf3b910057e7b5b35ef0fbbf57a9feac02484de444fb8d1256987881"
 spec:
   serviceName: nactor-nodes
   replicas: 3
