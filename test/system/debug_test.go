@@ -72,7 +72,7 @@ func TestDebugArchiveLacksTheSetupCode(t *testing.T) {
 	key := strings.TrimSpace(runCLI(t, 0, "", "secret"))
 	s := proctest.Start(t, t.TempDir(), "--set", "nacos.core.auth.enabled=true",
 		"--set", "nacos.core.auth.plugin.nacos.token.secret.key="+key)
-	proctest.Eventually(t, proctest.Timeout, "the code is logged", func() bool { return strings.Contains(s.Log("nacos.log"), "code=") })
+	proctest.Eventually(t, proctest.Timeout, "the code's file is logged", func() bool { return strings.Contains(s.Log("nacos.log"), firstadmin.CodeFile) })
 	code, err := os.ReadFile(filepath.Join(s.Home, "data", firstadmin.CodeFile))
 	if err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ func TestDebugArchiveLacksTheSetupCode(t *testing.T) {
 			t.Errorf("%s has a secret", name)
 		}
 	}
-	if !strings.Contains(files["nacos.log"], "code=******") || !strings.Contains(files["missing.txt"], "nactor login") {
+	if !strings.Contains(files["nacos.log"], firstadmin.CodeFile) || !strings.Contains(files["missing.txt"], "nactor login") {
 		t.Error(files["nacos.log"], files["missing.txt"])
 	}
 }
