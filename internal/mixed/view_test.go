@@ -64,6 +64,7 @@ func TestRoutesForJavaNeedJava(t *testing.T) {
 		peers        []Peer
 		lead         Lead
 		homeHadJava  bool
+		closed       bool
 		wantIsListed bool
 	}{
 		{name: "before the first probe"},
@@ -72,9 +73,12 @@ func TestRoutesForJavaNeedJava(t *testing.T) {
 		{name: "a member does not respond", peers: []Peer{{Kind: Unresponsive}}},
 		{name: "a Java node runs", peers: []Peer{{Kind: Java}}, wantIsListed: true},
 		{name: "Java nodes have run", peers: []Peer{}, lead: Lead{Version: 1}, wantIsListed: true},
+		{name: "double write is closed", peers: []Peer{}, lead: Lead{Version: 1}, closed: true},
 		{name: "it has just replaced a Java node", homeHadJava: true, wantIsListed: true},
 	} {
-		v := &View{Decision: switchover.Initial, HadJava: func() bool { return tt.homeHadJava }}
+		decision := switchover.Initial()
+		decision.DoubleWrite = !tt.closed
+		v := &View{Decision: func() switchover.State { return decision }, HadJava: func() bool { return tt.homeHadJava }}
 		v.hosts.Store(&map[string][]netip.Addr{"b": {member}})
 		v.Observed.UpdateLead(tt.lead)
 		if tt.peers != nil {

@@ -293,10 +293,9 @@ func closeDoubleWrite(t *testing.T, nodes []*proctest.Server) {
 			t.Fatalf("%s: %+v closed double write", bad, a)
 		}
 	}
-	// While a downgrade is possible, a starting Java node fetches all data without authentication.
-	const datums = "/nacos/v1/ns/distro/datums"
-	if a := send(t, nodes[0].Addr, "GET", datums, ""); a.Code != 200 {
-		t.Errorf("while a downgrade is possible, a Java node gets %+v", a)
+	// This cluster has never had a Java node, so nobody fetches all data without authentication.
+	if a := send(t, nodes[0].Addr, "GET", "/nacos/v1/ns/distro/datums", ""); a.Code != 501 {
+		t.Errorf("while double write is on, the route for Java nodes gives %+v", a)
 	}
 	// curl -X PUT 'localhost:8848/nacos/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false'
 	if a := send(t, nodes[1].Addr, "PUT", "/nacos/v1/ns/operator/switches?entry=doubleWriteEnabled&value=false", ""); a.Code != 200 || a.Body != "ok" {
@@ -313,9 +312,6 @@ func closeDoubleWrite(t *testing.T, nodes []*proctest.Server) {
 			}
 			return nil
 		})
-		if a := send(t, n.Addr, "GET", datums, ""); a.Code != 501 {
-			t.Errorf("after double write is closed, a Java node gets %+v", a)
-		}
 	}
 }
 

@@ -220,7 +220,7 @@ const tokenKey = "dGhpcyBpcyBhIHRlc3Qga2V5IG9mIG1vcmUgdGhhbiAzMiBieXRlcw=="
 func TestPlainAddress(t *testing.T) {
 	t.Parallel()
 	b := startBrowser(t)
-	s := proctest.Start(t, t.TempDir())
+	s := proctest.Start(t, t.TempDir(), "--set", "nactor.auth.trusted-hosts=nactor.test") // the browser is on the server's machine
 	p := b.open(strings.Replace(s.Addr, "127.0.0.1", "nactor.test", 1), "#/services")
 	p.click("Create service")
 	p.fill("Name", "orders")
