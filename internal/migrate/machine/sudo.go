@@ -90,7 +90,7 @@ var (
 	sudoUsers      = regexp.MustCompile(`(?m)^ +RunAsUsers: (.*)$`)
 	sudoOptions    = regexp.MustCompile(`(?m)^ +Options: (.*)$`)
 	sudoCommand    = regexp.MustCompile(`(?m)^\t(?:sha\d+:\S+ )*(.*)$`)
-	scopedDefaults = regexp.MustCompile(`^([>!])(\S+(?:, \S+)*) (.*)`)
+	scopedDefaults = regexp.MustCompile(`^([>!])([^\s,]+(?:, [^\s,]+)*) (.*)`)
 	authenticate   = regexp.MustCompile(`(?:^|\s)(!?)authenticate\b`)
 	exemptGroup    = regexp.MustCompile(`\bexempt_group=([^,\s]+)`)
 	sudoEscape     = regexp.MustCompile(`\\(.)`)
