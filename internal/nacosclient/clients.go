@@ -30,6 +30,32 @@ const (
 // SendsHeartbeats reports whether a client ID is that of an ephemeral instance without a connection.
 func SendsHeartbeats(clientID string) bool { return strings.HasSuffix(clientID, heartbeatClient) }
 
+func hasConnection(clientID string) bool {
+	return !SendsHeartbeats(clientID) && !strings.HasSuffix(clientID, persistentClient)
+}
+
+// connectionIDs returns the IDs of the clients that use gRPC, for a node whose snapshot has none of them.
+func (c *Client) connectionIDs(ctx context.Context) ([]string, error) {
+	state, err := c.State(ctx)
+	if err != nil || snapshotIsComplete(state.Version) {
+		return nil, err
+	}
+	ids, err := c.SyncAPI(state.Version).clients().ids(ctx, "")
+	if err != nil {
+		return nil, fmt.Errorf("list the clients of Nacos %s, which needs an administrator: %w", state.Version, err)
+	}
+	return slices.DeleteFunc(ids, func(id string) bool { return !hasConnection(id) }), nil
+}
+
+// snapshotIsComplete reports whether a version of Nacos is known to have gRPC clients in its snapshot.
+func snapshotIsComplete(version string) bool {
+	v := naming.ParseNacosVersion(version)
+	if v.Major == 2 {
+		return v.Less(naming.NacosVersion{Major: 2, Minor: 5, Patch: 5})
+	}
+	return v.Before(3, 3)
+}
+
 func persistentClientID(addr naming.Addr) string {
 	return fmt.Sprintf("%s:%d%s", addr.IP, addr.Port, persistentClient)
 }

@@ -121,7 +121,7 @@ func (k *kindResolver) survey(ctx context.Context, notBefore time.Time) (*client
 	}
 	if next.rebuilt {
 		_ = k.asMember(ctx, func(n distroNode) (err error) { // the port is often closed
-			next.ephemeral, err = n.ephemeralRegistrations()
+			next.ephemeral, err = n.ephemeralRegistrations(ctx)
 			return err
 		})
 	}

@@ -36,22 +36,22 @@ func (c *Client) asMember(ctx context.Context, use func(distroNode) error) error
 		return err
 	}
 	defer conn.Close()
-	return use(distroNode{send: conn.Request})
+	return use(conn.distro())
 }
 
 // EphemeralRegistrations returns all ephemeral instances. It needs a connection from [Client.DialMember].
 func (c *Conn) EphemeralRegistrations() (Registrations, error) {
-	return distroNode{send: c.Request}.ephemeralRegistrations()
+	return c.distro().ephemeralRegistrations(c.ctx)
 }
 
-// Registered is like [SyncAPI.Registered], at one request. It needs a connection from [Client.DialMember].
+// Registered is like [SyncAPI.Registered], but has batches in all versions. It needs a connection from [Client.DialMember].
 func (c *Conn) Registered(selected func(id string) bool) (Registered, error) {
-	clients, err := distroNode{send: c.Request}.snapshot()
+	clients, err := c.distro().ephemeralClients(c.ctx, selected)
 	if err != nil {
 		return nil, err
 	}
 	all := Registered{}
-	for _, client := range slices.DeleteFunc(clients, func(c clientData) bool { return !selected(c.ClientID) }) {
+	for _, client := range clients {
 		own, err := registrationsOf([]clientData{client})
 		if err != nil {
 			return nil, err
@@ -68,15 +68,58 @@ func (c *Conn) Registered(selected func(id string) bool) (Registered, error) {
 // PersistentRegistrations returns the persistent instances at the addresses of some, at one request for each.
 // It needs a connection from [Client.DialMember].
 func (c *Conn) PersistentRegistrations(ctx context.Context, at []*naming.Instance) (Registrations, error) {
-	return distroNode{send: c.Request}.persistentRegistrations(ctx, at)
+	return c.distro().persistentRegistrations(ctx, at)
 }
 
-func (n distroNode) ephemeralRegistrations() (Registrations, error) {
-	clients, err := n.snapshot()
+func (n distroNode) ephemeralRegistrations(ctx context.Context) (Registrations, error) {
+	clients, err := n.ephemeralClients(ctx, func(string) bool { return true })
 	if err != nil {
 		return nil, err
 	}
 	return registrationsOf(clients)
+}
+
+// ephemeralClients returns the selected clients. The snapshots of Nacos 2.5.5 and 3.3 omit all gRPC
+// clients, so those are queried one by one.
+func (n distroNode) ephemeralClients(ctx context.Context, selected func(id string) bool) ([]clientData, error) {
+	clients, err := n.snapshot()
+	if err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(clients, func(c clientData) bool { return hasConnection(c.ClientID) }) {
+		ids, err := n.connectionIDs(ctx)
+		if err != nil {
+			return nil, err
+		}
+		omitted, err := n.query(ctx, slices.DeleteFunc(ids, func(id string) bool { return !selected(id) }))
+		if err != nil {
+			return nil, err
+		}
+		clients = append(clients, omitted...)
+	}
+	return slices.DeleteFunc(clients, func(c clientData) bool { return !selected(c.ClientID) }), nil
+}
+
+// queryConcurrency is high, because Nacos serves a query from memory, and all queries share a connection.
+const queryConcurrency = 64
+
+// query returns those of some clients that still exist.
+func (n distroNode) query(ctx context.Context, ids []string) (clients []clientData, err error) {
+	read := func(_ context.Context, id string) (client *clientData, err error) {
+		if _, err := n.read("QUERY", id, &client); err != nil {
+			return nil, fmt.Errorf("read the client %s: %w", id, err)
+		}
+		return client, nil
+	}
+	for client, err := range inOrder(ctx, queryConcurrency, slices.Values(ids), read) {
+		if err != nil {
+			return nil, err
+		}
+		if client != nil {
+			clients = append(clients, *client)
+		}
+	}
+	return clients, nil
 }
 
 func (n distroNode) persistentRegistrations(ctx context.Context, at []*naming.Instance) (Registrations, error) {
@@ -84,16 +127,9 @@ func (n distroNode) persistentRegistrations(ctx context.Context, at []*naming.In
 	for _, in := range at {
 		ids[persistentClientID(in.Addr())] = true
 	}
-	query := func(_ context.Context, id string) (client clientData, err error) {
-		_, err = n.read("QUERY", id, &client)
-		return client, err
-	}
-	var clients []clientData
-	for client, err := range inOrder(ctx, listConcurrency, maps.Keys(ids), query) {
-		if err != nil {
-			return nil, err
-		}
-		clients = append(clients, client)
+	clients, err := n.query(ctx, slices.Collect(maps.Keys(ids)))
+	if err != nil {
+		return nil, err
 	}
 	return registrationsOf(clients)
 }

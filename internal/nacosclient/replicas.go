@@ -36,7 +36,7 @@ func RepairReplicas(ctx context.Context, members map[string]*Client) (repaired i
 			return 0, err
 		}
 		defer conn.Close()
-		nodes[member] = distroNode{conn.Request, c.responsibleMember}
+		nodes[member] = conn.distro()
 	}
 	return repairReplicas(ctx, nodes)
 }
@@ -167,6 +167,11 @@ func (d clientData) withEmptyBatch() clientData {
 type distroNode struct {
 	send              func(kind string, request, response any) error // to the port on which it replicates
 	responsibleMember func(ctx context.Context, address string) (string, error)
+	connectionIDs     func(context.Context) ([]string, error)
+}
+
+func (c *Conn) distro() distroNode {
+	return distroNode{c.Request, c.client.responsibleMember, c.client.connectionIDs}
 }
 
 func (n distroNode) request(operation, id string, content []byte) ([]byte, error) {
@@ -194,7 +199,7 @@ func (n distroNode) read(operation, id string, value any) (found bool, err error
 	return true, json.Unmarshal(content, value)
 }
 
-// snapshot returns the ephemeral clients.
+// snapshot returns the ephemeral clients. Some versions omit a part: see [distroNode.ephemeralClients].
 func (n distroNode) snapshot() ([]clientData, error) {
 	var snapshot struct{ ClientSyncDataList []clientData }
 	_, err := n.read("SNAPSHOT", "", &snapshot)

@@ -30,7 +30,11 @@ func (d *distro22) send(_ string, request, response any) error {
 		return err
 	}
 	id := r.DistroData.DistroKey.ResourceKey
-	var result any = d.clients[id]
+	client, exists := d.clients[id]
+	if !exists && r.DataOperation == "QUERY" {
+		return nil
+	}
+	var result any = client
 	switch r.DataOperation {
 	case "SNAPSHOT":
 		if d.snapshot == nil {
@@ -82,7 +86,9 @@ func TestRepairReplicas(t *testing.T) {
 			own := &distro22{clients: map[string]clientData{tt.id: clientAt(tt.id, tt.original)}, snapshot: []clientData{clientAt(tt.id, tt.snapshot)}}
 			other := &distro22{clients: map[string]clientData{tt.id: clientAt(tt.id, tt.replica)}}
 			responsible := func(context.Context, string) (string, error) { return "own", nil }
-			repaired, err := repairReplicas(t.Context(), map[string]distroNode{"own": {own.send, responsible}, "other": {other.send, responsible}})
+			repaired, err := repairReplicas(t.Context(), map[string]distroNode{
+				"own": {send: own.send, responsibleMember: responsible}, "other": {send: other.send, responsibleMember: responsible},
+			})
 			if err != nil || repaired != tt.wantRepaired {
 				t.Errorf("repaired %d (%v), want %d", repaired, err, tt.wantRepaired)
 			}
