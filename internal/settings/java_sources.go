@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"nactor/internal/naming"
 )
 
 // javaSettings are the property sources of a Nacos 1.4 or 2.0 server.
@@ -76,6 +78,10 @@ func (j *javaSettings) sourcesOf(key string) []source {
 	switch key {
 	case keyServerIP, keyEmbedded, keyFunctions:
 		return []source{j.system}
+	case keyCompatibleMode:
+		if naming.ParseNacosVersion(j.command.Version).AtLeast(3, 3) { // it has dropped the mode, and ignores the setting
+			return []source{{DefaultSource, map[string]string{key: "false"}}}
+		}
 	case keyAuth:
 		if j.system.values[key] != "" {
 			return []source{j.system}

@@ -89,3 +89,20 @@ func TestCarryoverWritesWhetherJavaRequiresLogin(t *testing.T) {
 		}
 	}
 }
+
+// Nacos 3.3 leaves the old row of a config that it deletes, and the compatible mode would serve that row.
+func TestCarryoverEndsTheCompatibleMode(t *testing.T) {
+	for _, tt := range []struct{ version, flag, want string }{
+		{"3.2.4", "", ""},
+		{"3.3.2", "", "false"},
+		{"3.3.2", "-D" + keyCompatibleMode + "=true", "false"},
+	} {
+		plan, err := PlanCarryover(t.TempDir(), JavaCommand{Args: []string{"java", tt.flag}, Version: tt.version}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := plan.properties().Value(keyCompatibleMode); got != tt.want {
+			t.Errorf("%+v: got %q", tt, got)
+		}
+	}
+}

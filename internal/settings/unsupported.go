@@ -65,9 +65,11 @@ var guards = []guard{
 	{"nacos.core.auth.plugin.nacos.token.cache.enable", "*", ""},
 	{"nacos.core.auth.ldap.ignore.partial.result.exception", "*", ""}, // referrals are always ignored
 	{"nacos.core.auth.enable.userAgentAuthWhite", "false", "a User-Agent authenticates no one"},
+	{"nacos.core.auth.controller-method-cache.", "*", ""}, // how Java finds the permission of a route
 	{"nacos.core.auth.", "", ""},
 	{"nacos.plugin.auth.nacos.caching.enabled", "*", ""},
 	{"nacos.plugin.auth.nacos.token.cache.enable", "*", ""},
+	{"nacos.plugin.auth.nacos.token.fingerprint.required", "*", ""}, // tokens end with their account in any case
 	{"nacos.plugin.auth.nacos.anonymous.ai.enabled", "false", ""},
 	{"nacos.plugin.auth.ldap.ignore-partial-result-exception", "*", ""},
 	{"nacos.plugin.auth.", "", ""},

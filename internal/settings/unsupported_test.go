@@ -52,6 +52,7 @@ func TestUnsupportedSettingsAreNamed(t *testing.T) {
 	// Values that ask for what the server does anyway, and the variables of other programs.
 	c, err := loadLines(t, dir, "server.error.include-message=ALWAYS\nserver.tomcat.basedir=file:.\nnacos.core.auth.caching.enabled=true\n"+
 		"nacos.core.auth.enable.userAgentAuthWhite=${WHITE:false}\nnacos.console.contextPath=\nserver.ssl.enabled=false\nserver.ssl.keyStore=a\n"+
+		"nacos.core.auth.controller-method-cache.legacy-enabled=false\nnacos.plugin.auth.nacos.token.fingerprint.required=true\n"+
 		"$SERVER_NAME=a\n$TLS_VERSION=1\n$NACOS_SERVER_SERVICE_HOST=10.0.0.1\n$NACOS_SERVERS=a\n$NACOS_CONSOLE_PORT_80_TCP=tcp://10.0.0.1:80")
 	if err != nil {
 		t.Fatal(err)

@@ -53,7 +53,12 @@ func TestHome(t *testing.T) {
 		{"plugins/health/own.JAR", "", "", "not loaded (plugins/health/own.JAR)"},
 		{"plugins/nacos-postgresql-datasource-plugin-ext.jar", jar("plugin.datasource.mapper.Mapper", "a"), "", ""},
 		{"plugins/mysql/mysql-connector-java-8.0.16.jar", "", "", ""},
-		{"plugins/nacos-default-auth-plugin-3.2.0.jar", jar("plugin.auth.spi.server.AuthPluginService", "a"), "", ""},
+		{"plugins/default-auth-plugin-3.3.2.jar", jar("plugin.auth.spi.server.AuthPluginService", "a"), "", ""},
+		{"plugins/default-auth-plugin-sso.jar", jar("plugin.auth.spi.server.AuthPluginService", "a"), "", "the authentication plugin"},
+		{"plugins/default-control-plugin-3.3.2.jar", jar("plugin.control.spi.ControlManagerBuilder", "a"), "", ""},
+		{"plugins/nacos-datasource-plugin-oracle-3.3.2.jar", jar("plugin.datasource.mapper.Mapper", "a"), "", ""},
+		{"plugins/nacos-qdrant-ai-vector-plugin-3.3.2.jar", "", "", ""},
+		{"plugins/nacos-default-ai-trace-plugin-3.3.2.jar", jar("plugin.trace.spi.NacosTraceSubscriber", "a"), "", ""},
 		{"plugins/peer-finder/plugin.sh", "", "", ""},
 
 		{"data/connection/limitRule", "\ufeff{\"countLimit\":300}\r\n", "", "set nactor.grpc.max-clients=300"},

@@ -29,7 +29,8 @@ const datasource = "datasource"
 
 var (
 	// stockJar matches the plugins that Nacos ships, whose functions are built in or named elsewhere.
-	stockJar = regexp.MustCompile(`(?i)^nacos-(default-|(ldap|oidc)-auth-|datasource-plugin-(ext-)?base)`)
+	stockJar = regexp.MustCompile(`(?i)^(default-(auth|control)-plugin-\d|` +
+		`nacos-(default-|(ldap|oidc)-auth-|qdrant-ai-|datasource-plugin-((ext-)?base|oracle-\d)))`)
 	// databaseJar matches the drivers and datasource plugins of the databases that need none here.
 	databaseJar = regexp.MustCompile(`(?i)mysql|mariadb|postgres|derby`)
 )
