@@ -29,6 +29,7 @@ func (sys system) bootScripts() []*Launcher {
 
 // nearbyScripts returns the operator's own start scripts, from the places where they usually lie.
 func (sys system) nearbyScripts(pid int) []*Launcher {
+	stock := []string{sys.startup(), sys.shutdown(), filepath.Join(sys.home, "bin", "startup-native.sh")}
 	var files []string
 	for _, dir := range []string{
 		filepath.Join(sys.home, "bin"), sys.home, filepath.Dir(sys.home), sys.workingDir(pid),
@@ -36,7 +37,8 @@ func (sys system) nearbyScripts(pid int) []*Launcher {
 	} {
 		entries, _ := os.ReadDir(dir) // it may not exist
 		for _, e := range entries {
-			if file := filepath.Join(dir, e.Name()); !sameFile(file, sys.startup()) && !sameFile(file, sys.shutdown()) {
+			file := filepath.Join(dir, e.Name())
+			if !slices.ContainsFunc(stock, func(script string) bool { return sameFile(file, script) }) {
 				files = append(files, file)
 			}
 		}

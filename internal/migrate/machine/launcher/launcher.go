@@ -28,6 +28,8 @@ type Launcher struct {
 	NeedsReload   bool   // the unit's file differs from what is described here
 	// Starting says that its manager is starting or stopping it, and Running that it has a live process.
 	Starting, Running bool
+	// Active says that its manager counts it as started. A unit can be so without a process.
+	Active bool
 
 	control string // the command that stops or restarts it, with verbPlaceholder
 	owns    bool   // it manages the server, and no other service

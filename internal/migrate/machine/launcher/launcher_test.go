@@ -122,6 +122,13 @@ func TestInspect(t *testing.T) {
 			append(supervisord, running(8, 5, "supervisor", "bash "+script), running(server, 8, "supervisor", "java", program...)),
 			"supervisorctl restart base:registry", "supervisord's program registry", true,
 		},
+		"supervisord in a virtual environment": {
+			[]files{
+				running(5, 1, "ssh", "python3 @/venv/bin/supervisord"), running(server, 5, "ssh", "java", program...),
+				{"venv/etc/supervisord.conf": "[program:registry]\ncommand=" + script, "etc/supervisord.conf": "[supervisord]"},
+			},
+			"supervisorctl -c /venv/etc/supervisord.conf restart base:registry", "", true,
+		},
 		"lost by supervisord": {
 			append(supervisord, running(server, 1, "supervisor", "java", program...)), "", "supervisord's program registry", false,
 		},
@@ -130,7 +137,7 @@ func TestInspect(t *testing.T) {
 		s := sys.inspect(server)
 		var restart, atBoot string
 		if s.Owner != nil {
-			restart = s.Owner.Command("restart")
+			restart = strings.ReplaceAll(s.Owner.Command("restart"), sys.root, "")
 		}
 		for _, l := range s.Launchers {
 			if l.AtBoot {
@@ -282,5 +289,13 @@ func TestUnitCommandAsScript(t *testing.T) {
 		if got := asScript(shown); got != want {
 			t.Errorf("%s: got %q, want %q", shown, got, want)
 		}
+	}
+}
+
+func TestStockScriptsAreNoLaunchers(t *testing.T) {
+	const script = "#!/bin/bash\n@/opt/nacos/target/nacos-server -Dnacos.home=@/opt/nacos &"
+	sys := newSystem(t, files{"opt/nacos/bin/startup-native.sh": script, "opt/nacos/bin/own.sh": script})
+	if got := sys.inspect(0).Scripts; len(got) != 1 || filepath.Base(got[0].Name) != "own.sh" {
+		t.Errorf("got %v, want only the operator's script", got)
 	}
 }

@@ -2,6 +2,7 @@ package launcher
 
 import (
 	"cmp"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -42,7 +43,7 @@ var defaultConfigs = []string{"etc/supervisord.conf", "etc/supervisor/supervisor
 func (sys system) programsOf(daemon process, server *lineage, processes []process) (all []*Launcher) {
 	control := "supervisorctl "
 	standard := cmp.Or(sys.glob(defaultConfigs...)...)
-	config := cmp.Or(sys.configOption(daemon), standard)
+	config := cmp.Or(sys.configOption(daemon), sys.nearbyConfig(daemon), standard)
 	if config != standard {
 		control += "-c " + config + " "
 	}
@@ -78,6 +79,7 @@ func (sys system) programsOf(daemon process, server *lineage, processes []proces
 			program, _ := sys.programOf(p.pid, sections)
 			return program == name
 		})
+		l.Active = l.Running
 		target := name
 		if name == own {
 			target = address
@@ -125,6 +127,23 @@ func (sys system) configOption(daemon process) string {
 		return ""
 	}
 	return inDir(sys.workingDir(daemon.pid), m[1])
+}
+
+// nearbyConfig returns the file that supervisord prefers to [defaultConfigs]: that in its installation
+// prefix, or in its working directory.
+func (sys system) nearbyConfig(daemon process) string {
+	var files []string
+	dir := sys.workingDir(daemon.pid)
+	if i := slices.IndexFunc(daemon.args, func(arg string) bool { return filepath.Base(arg) == Supervisord }); i >= 0 {
+		prefix := inDir(dir, filepath.Dir(filepath.Dir(daemon.args[i])))
+		files = append(files, filepath.Join(prefix, "etc/supervisord.conf"), filepath.Join(prefix, "supervisord.conf"))
+	}
+	for _, file := range append(files, filepath.Join(dir, "supervisord.conf"), filepath.Join(dir, "etc/supervisord.conf")) {
+		if _, err := os.Stat(file); err == nil && filepath.IsAbs(file) { // the directory may be unknown
+			return file
+		}
+	}
+	return ""
 }
 
 // section is one of an INI file, whose name it has under fileKey.

@@ -95,6 +95,7 @@ func (sys system) unit(id unitID, server *lineage) *Launcher {
 		PIDFile:     p["PIDFile"],
 		Starting:    strings.HasSuffix(p["ActiveState"], "activating") && !strings.HasPrefix(p["SubState"], "auto-restart"),
 		Running:     p["SubState"] == "running",
+		Active:      p["ActiveState"] == "active",
 		control:     control + verbPlaceholder + " " + id.name,
 	}
 	sh := shell.Shell{File: cmp.Or(p["FragmentPath"], id.name), Dir: strings.TrimLeft(p["WorkingDirectory"], "-!")}
