@@ -41,7 +41,8 @@ func Home(cfg *settings.Config, err error) (out []Finding) {
 	return append(out, checkDisk(cfg)...)
 }
 
-// NextBoot checks that a home that was Java's would start Nactor again. pid is its server, or 0.
+// NextBoot checks that a home's server runs in its unit, and that a home that was Java's would start
+// Nactor again. pid is its server, or 0.
 func NextBoot(home string, pid int) []Finding {
 	all := machine.CheckReplacedHome(home, pid)
 	for i, f := range all {

@@ -5,6 +5,7 @@
 //   - Which server runs in the home, and with which command: process.go, command.go, startable.go.
 //   - What starts it, and whether that would start the other server: package launcher, installation.go,
 //     installation_checks.go, and replaced_home.go for doctor.
+//   - Whether this user may restart it: permitted.go, sudo.go.
 //   - How it is started, awaited and stopped: start.go, supervisor.go, await.go, evidence.go, stop.go, ports.go.
 //   - Which files are swapped: install.go and scripts.go, settings_file.go for the settings.
 //   - What the new server inherits: java_settings.go, startup_options.go, tokens.go.

@@ -48,10 +48,7 @@ func (m *Machine) Confirm(ctx context.Context, s Server) (nextBoot string, err e
 		}
 		return nextBoot, nil
 	}
-	move := "stop it with bin/shutdown.sh, and start it with " + owner.Manager
-	if restart := owner.Command("restart"); restart != "" {
-		move = "stop it with bin/shutdown.sh, and run " + restart
-	}
+	move := moveAdvice(owner)
 	if m.StopCommand != "" && m.RestartCommand == "" { // the operator has asked for that
 		return fmt.Sprintf("%s Until then it runs outside %s, unless you %s.", nextBoot, owner.Name, move), nil
 	}

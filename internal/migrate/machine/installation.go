@@ -4,11 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 
 	"nactor/internal/finding"
 	"nactor/internal/migrate/machine/launcher"
@@ -91,7 +88,7 @@ func (m *Machine) CheckLaunchers(next Server) error {
 		return Usagef("a restart would start Nactor again, because Java's scripts were not kept: copy bin of the Nacos release to %s",
 			filepath.Join(m.Home, javaScripts))
 	}
-	return errors.Join(m.CheckHasCommand(next), m.CheckSudo(m.RestartCommand), checkSwappable(m.Home))
+	return errors.Join(m.CheckHasCommand(next), m.CheckPermitted(m.RestartCommand), m.CheckPermitted(m.StopCommand), checkSwappable(m.Home))
 }
 
 // launcherFindings is [Machine.CheckLaunchers] for a preflight check, which has no flags yet.
@@ -124,29 +121,6 @@ func (m *Machine) CheckHasCommand(next Server) error {
 		return Usagef("%s manages this node: add --restart with the command that restarts it", owner.Manager)
 	}
 	return Usagef("%s manages this node: add --restart '%s'", owner.Manager, command)
-}
-
-var plainSudo = regexp.MustCompile(`^sudo -n (\w[\w @:./-]*)$`)
-
-// CheckSudo returns an error if sudo would deny a command line.
-func (m *Machine) CheckSudo(line string) error {
-	command := plainSudo.FindStringSubmatch(line)
-	if command == nil || m.Force {
-		return nil
-	}
-	if err := exec.Command("sudo", append([]string{"-k", "-n", "-l"}, strings.Fields(command[1])...)...).Run(); err != nil {
-		return Usagef("sudo does not let this user run %s (%v): add this line with visudo: %s ALL=(root) NOPASSWD: %s",
-			command[1], err, UserName(os.Geteuid()), withPath(command[1]))
-	}
-	return nil
-}
-
-func withPath(command string) string {
-	program, args, _ := strings.Cut(command, " ")
-	if path, err := exec.LookPath(program); err == nil {
-		return path + " " + args
-	}
-	return command
 }
 
 // nextBoot says what will start a server then. It returns an error if that is the other one.

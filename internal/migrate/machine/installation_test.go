@@ -127,3 +127,25 @@ func TestJavaFlagsAreTemporary(t *testing.T) {
 	}
 	checkFiles(t, home, script)
 }
+
+func TestServerOutsideItsUnit(t *testing.T) {
+	unit := func(atBoot, active bool) launcher.Survey {
+		l := calling(launcher.Systemd, launcher.Startup, "")
+		l.AtBoot, l.Active = atBoot, active
+		return launcher.Survey{Launchers: []*launcher.Launcher{l}}
+	}
+	for name, tt := range map[string]struct {
+		survey          launcher.Survey
+		javaOwner, want string
+	}{
+		"in its unit":           {owned(calling(launcher.Systemd, launcher.Startup, "")), "it", ""},
+		"beside a failed unit":  {unit(true, false), "", "stop the server runs outside it.*shutdown.sh"},
+		"beside Java's unit":    {unit(false, false), "it", "stop the server runs outside it"},
+		"beside an unused unit": {unit(false, false), "", ""},
+		"in a shared unit":      {unit(true, true), "", ""},
+		"Java's unit is gone":   {launcher.Survey{}, "it", "note the server runs outside it"},
+		"started by a script":   {launcher.Survey{Launchers: []*launcher.Launcher{{Name: "rc.local", AtBoot: true}}}, "it", ""},
+	} {
+		checkFindings(t, name, installation{Survey: tt.survey}.checkManaged(tt.javaOwner), tt.want)
+	}
+}

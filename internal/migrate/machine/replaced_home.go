@@ -14,14 +14,50 @@ import (
 
 // CheckReplacedHome returns why Nactor might not start again in a home that was Java's. Releases before
 // 0.8.0 carried over neither the options of startup.sh nor the operator's files, and --force leaves a
-// launcher as it is. pid is the running server, or 0.
+// launcher as it is. In any home, it names a server outside its unit. pid is the running server, or 0.
 func CheckReplacedHome(home string, pid int) []finding.Finding {
 	java, err := LoadCommand(home)
 	wasReplaced := err == nil || exists(filepath.Join(home, javaScripts))
-	if !wasReplaced || (pid == 0 && !StartsNactor(home)) {
+	needsNoServer := wasReplaced && StartsNactor(home)
+	if pid == 0 && !needsNoServer {
 		return nil
 	}
-	return installation{Survey: launcher.Inspect(home, pid), home: home, startup: javaStartup(home)}.checkReplaced(java)
+	in := installation{Survey: launcher.Inspect(home, pid), home: home, startup: javaStartup(home)}
+	var all []finding.Finding
+	if pid != 0 {
+		all = in.checkManaged(java.Owner)
+	}
+	if wasReplaced {
+		all = append(all, in.checkReplaced(java)...)
+	}
+	return all
+}
+
+// checkManaged reports a running server that its unit or program has not started. javaOwner is the name
+// of the launcher that has managed Java, or "".
+func (in installation) checkManaged(javaOwner string) []finding.Finding {
+	if in.Owner != nil || slices.ContainsFunc(in.Launchers, func(l *launcher.Launcher) bool { return l.Active }) {
+		return nil
+	}
+	const consequence = ", which would neither stop it nor restart it after a crash"
+	for _, l := range in.Launchers {
+		if inUse := l.AtBoot || l.Name == javaOwner; inUse && l.Manager != "" {
+			return []finding.Finding{bootFinding(finding.Blocker, "the server runs outside "+l.Name+consequence, moveAdvice(l))}
+		}
+	}
+	if javaOwner != "" && len(in.Launchers) == 0 { // it may have been removed on purpose
+		return []finding.Finding{bootFinding(finding.Warning, "the server runs outside "+javaOwner+", which has managed Java",
+			"stop it with bin/shutdown.sh, and start it in the way that the next boot will")}
+	}
+	return nil
+}
+
+// moveAdvice says how to move a server into its unit or program.
+func moveAdvice(l *launcher.Launcher) string {
+	if restart := l.Command("restart"); restart != "" {
+		return "stop it with bin/shutdown.sh, and run " + restart
+	}
+	return "stop it with bin/shutdown.sh, and start it with " + l.Manager
 }
 
 func (in installation) checkReplaced(java Command) []finding.Finding {

@@ -124,7 +124,7 @@ func (r *rollback) checkLaunchers() error {
 	if r.OwnerStopCommand() == "" {
 		return machine.Usagef("%s would restart Nactor: add --stop with the command that stops it", r.Owner().Manager)
 	}
-	return r.CheckSudo(r.OwnerStopCommand())
+	return r.CheckPermitted(r.OwnerStopCommand())
 }
 
 // cleanUp leaves the cluster serving after a failure. A Java node that does not serve clients yet

@@ -71,7 +71,7 @@ func (r *rollback) discardWaitingJava(ctx context.Context) error {
 			return machine.Usagef("the Java node must start over, and %s would restart it too early: "+
 				"add the --restart or --stop of the interrupted command", owner.Manager)
 		}
-		if err := r.CheckSudo(r.OwnerStopCommand()); err != nil {
+		if err := r.CheckPermitted(r.OwnerStopCommand()); err != nil {
 			return err
 		}
 	}
