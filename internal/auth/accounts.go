@@ -62,9 +62,10 @@ type Accounts struct {
 // member is a user with the permissions of all the user's roles.
 type member struct {
 	User
-	binding Binding
-	admin   bool
-	grants  []grant
+	binding     Binding
+	fingerprint string
+	admin       bool
+	grants      []grant
 }
 
 // NewAccounts indexes tables. The caller must not modify them afterwards.
@@ -75,7 +76,7 @@ func NewAccounts(t Tables) *Accounts {
 		bindings[b.User] = b
 	}
 	for _, u := range t.Users {
-		a.members[u.Name] = &member{User: u, binding: bindings[u.Name].of(u)}
+		a.members[u.Name] = &member{User: u, binding: bindings[u.Name].of(u), fingerprint: fingerprint(u.Hash)}
 	}
 	grants := map[string][]grant{}
 	for _, p := range t.Permissions {

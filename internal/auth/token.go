@@ -82,6 +82,8 @@ func ParseSecret(encoded string) (Secret, error) {
 type Claims struct {
 	User    string
 	Expires time.Time
+	// Fingerprint identifies the password, in the tokens of Nacos 3.3.2 and later. See [Accounts.Fingerprint].
+	Fingerprint string
 
 	// The rest is empty in tokens of Java nodes, which ignore it in ours.
 	AccountID, PasswordID string // see [Binding]
@@ -91,15 +93,16 @@ type Claims struct {
 // payload is the JSON form of [Claims].
 type payload struct {
 	jwt.RegisteredClaims
-	AccountID  string `json:"aid,omitempty"`
-	PasswordID string `json:"pid,omitempty"`
-	Admin      bool   `json:"adm,omitempty"`
+	Fingerprint string `json:"pwd,omitempty"`
+	AccountID   string `json:"aid,omitempty"`
+	PasswordID  string `json:"pid,omitempty"`
+	Admin       bool   `json:"adm,omitempty"`
 }
 
 // Sign returns a JWT that every node with the same key accepts, including Java nodes.
 func (s Secret) Sign(c Claims) string {
 	registered := jwt.RegisteredClaims{Subject: c.User, ExpiresAt: jwt.NewNumericDate(c.Expires)}
-	t := jwt.NewWithClaims(jwt.SigningMethodHS256, payload{registered, c.AccountID, c.PasswordID, c.Admin})
+	t := jwt.NewWithClaims(jwt.SigningMethodHS256, payload{registered, c.Fingerprint, c.AccountID, c.PasswordID, c.Admin})
 	delete(t.Header, "typ") // Java Nacos issues tokens without it
 	token, err := t.SignedString([]byte(s))
 	if err != nil {
@@ -129,7 +132,10 @@ func (s Secret) Verify(token string, now time.Time) (Claims, error) {
 	case !now.Before(c.ExpiresAt.Time):
 		return Claims{}, ErrTokenExpired
 	}
-	return Claims{User: c.Subject, Expires: c.ExpiresAt.Time, AccountID: c.AccountID, PasswordID: c.PasswordID, Admin: c.Admin}, nil
+	return Claims{
+		User: c.Subject, Expires: c.ExpiresAt.Time, Fingerprint: c.Fingerprint,
+		AccountID: c.AccountID, PasswordID: c.PasswordID, Admin: c.Admin,
+	}, nil
 }
 
 // keyFor returns the key if it is long enough for the token's algorithm. Newer versions of Nacos

@@ -38,6 +38,9 @@ type Config struct {
 	// Provider, if not nil, verifies the tokens that applications get from an OpenID Connect provider.
 	Provider Provider
 
+	// NacosTables means that Store is a database, whose users a Nacos may have had, or may have later.
+	NacosTables bool
+
 	Store  auth.Store
 	Secret func() (auth.Secret, error) // returns the key that signs users' tokens
 	// JavaKey returns the key of the Java nodes in a mixed cluster while their tokens are accepted,
@@ -225,6 +228,9 @@ func (c *Control) byClaims(claims auth.Claims) (Caller, error) {
 	if err != nil {
 		return Caller{}, err
 	}
+	if c.cfg.NacosTables && accounts.RevokedByNacos(claims) {
+		return Caller{}, auth.ErrTokenExpired
+	}
 	return Caller{Name: claims.User, accounts: accounts, oldPassword: !currentPassword}, nil
 }
 
@@ -285,8 +291,12 @@ func (c *Control) issue(caller Caller, from netip.Addr) (Session, error) {
 			secret = key
 		}
 	}
+	claims := caller.accounts.Claims(caller.Name, c.cfg.Now().Add(c.cfg.TTL))
+	if c.cfg.NacosTables {
+		claims.Fingerprint = caller.accounts.Fingerprint(caller.Name)
+	}
 	c.cfg.Audit.Info("signed in", "user", caller.Name, "from", from)
-	return Session{caller.Name, secret.Sign(caller.accounts.Claims(caller.Name, c.cfg.Now().Add(c.cfg.TTL))), c.cfg.TTL, caller.Admin()}, nil
+	return Session{caller.Name, secret.Sign(claims), c.cfg.TTL, caller.Admin()}, nil
 }
 
 func (c *Control) byPassword(ctx context.Context, cred Credentials) (caller Caller, err error) {

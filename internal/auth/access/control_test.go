@@ -205,6 +205,29 @@ func TestJavaKey(t *testing.T) {
 	}
 }
 
+func TestFingerprintsOfNacos(t *testing.T) {
+	for _, shared := range []bool{false, true} {
+		r := start(t, func(c *Config) { c.NacosTables = shared })
+		secret, _ := r.cfg.Secret()
+		current := r.Accounts().Fingerprint("ann")
+		if own, _ := secret.Verify(string(r.token(t, "ann", "battery")), r.now); (own.Fingerprint == current) != shared {
+			t.Errorf("shared tables: %t, but a new token has the fingerprint %q", shared, own.Fingerprint)
+		}
+		expires := r.now.Add(r.cfg.TTL)
+		accepts := func(fingerprint string) bool {
+			_, err := r.authenticate([]byte(secret.Sign(auth.Claims{User: "ann", Expires: expires, Fingerprint: fingerprint})))
+			return err == nil
+		}
+		if !accepts("") || !accepts(current) || accepts("of an earlier password") == shared {
+			t.Errorf("shared tables: %t, but it accepts %t, %t and %t", shared, accepts(""), accepts(current), accepts("of an earlier password"))
+		}
+		r.change(t, auth.SetPassword{User: r.user(t, "ann", "staple")})
+		if !accepts(current) {
+			t.Errorf("shared tables: %t: an application's token has ended with a change of its password here", shared)
+		}
+	}
+}
+
 func TestAllReadingsAreAcceptedAndOneSigns(t *testing.T) {
 	const key = "dGhlIHF1aWNrIGJyb3duIGZveCBqdW1wcyBvdmVyIGEgZG9nx"
 	usual, verbatim := auth.DecodeSecret(key), auth.Secret(key)

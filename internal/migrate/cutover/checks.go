@@ -113,7 +113,7 @@ func (c *command) useTokenOf(t copies.JavaTokens) {
 		return
 	}
 	c.Client.Token = c.SavedToken(c.Self)
-	if _, err := key.Verify(c.Client.Token, time.Now()); err != nil {
+	if login, err := key.Verify(c.Client.Token, time.Now()); err != nil || login.Fingerprint == "" {
 		c.Client.Token = c.adminToken(key)
 	}
 }

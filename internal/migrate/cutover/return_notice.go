@@ -71,6 +71,7 @@ func (c *command) adminToken(key auth.Secret) string {
 			claims.User = login.User
 		}
 	}
+	claims.Fingerprint = c.Fingerprint(claims.User)
 	return key.Sign(claims)
 }
 

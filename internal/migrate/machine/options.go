@@ -40,6 +40,8 @@ type Env struct {
 	// OperatorKey returns the token key derived from the cluster key, or nil if there is no cluster
 	// key.
 	OperatorKey func(*settings.Config) (auth.Secret, error)
+	// Accounts reads the accounts in the external database.
+	Accounts func(context.Context, *settings.Config) (auth.Tables, error)
 
 	// The processes of this machine: [FindJava], [Install], [Start] and [syscall.Kill].
 	FindJava func(home string) (*Process, error)

@@ -53,13 +53,26 @@ func AdminToken(key auth.Secret, lifetime time.Duration) string {
 	return key.Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(lifetime)})
 }
 
+// Fingerprint returns the [auth.Claims.Fingerprint] of a user in the home's database, which Nacos may
+// require of a token. It is "" if the database cannot be read: most versions accept that, and a return
+// must not depend on it.
+func (m *Machine) Fingerprint(user string) string {
+	m.readAccounts.Do(func() {
+		ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
+		defer cancel()
+		tables, _ := m.Env.Accounts(ctx, m.Config)
+		m.accounts = auth.NewAccounts(tables)
+	})
+	return m.accounts.Fingerprint(user)
+}
+
 // probeQuery has the parameters that any path of [Machine.JavaAccepts] requires.
 var probeQuery = url.Values{
 	"pageNo": {"1"}, "pageSize": {"1"}, "search": {"accurate"},
 	"serviceName": {"nactor"}, "groupName": {"nactor"}, "dataId": {"nactor"}, "group": {"nactor"},
 }
 
-// JavaAccepts reports whether a Java node accepts the tokens that a key signs. Their user need not exist.
+// JavaAccepts reports whether a Java node accepts the signatures of a key. The token's user need not exist.
 // It reads the first of the paths that the node has; they must require a login in its version of Nacos.
 func (m *Machine) JavaAccepts(ctx context.Context, address string, key auth.Secret, paths ...string) bool {
 	java := api.New(address, api.Options{ContextPath: m.Config.ContextPath, Token: func() string { return AdminToken(key, time.Hour) }})
@@ -74,8 +87,12 @@ func (m *Machine) JavaAccepts(ctx context.Context, address string, key auth.Secr
 }
 
 // IsKeyRejected reports whether a server has rejected the signature of a token. The wording differs
-// between versions of Nacos.
+// between versions of Nacos. It calls a token revoked if the signature is right, but not its user or fingerprint.
 func IsKeyRejected(err error) bool {
 	rejection, ok := errors.AsType[*api.StatusError](err)
-	return ok && api.Denied(err) && strings.Contains(strings.ToLower(rejection.Reason), "invalid")
+	if !ok || !api.Denied(err) {
+		return false
+	}
+	reason := strings.ToLower(rejection.Reason)
+	return strings.Contains(reason, "invalid") && !strings.Contains(reason, "revoked")
 }

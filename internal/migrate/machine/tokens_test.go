@@ -22,6 +22,8 @@ func TestJavaAccepts(t *testing.T) {
 			http.Error(w, "Invalid signature", http.StatusForbidden)
 		case err != nil:
 			http.Error(w, string(auth.ErrTokenInvalid), http.StatusForbidden)
+		case path == "/fingerprint":
+			http.Error(w, "token is invalid or has been revoked!", http.StatusForbidden)
 		case path == "/restricted":
 			http.Error(w, "authorization failed!", http.StatusForbidden)
 		}
@@ -29,7 +31,7 @@ func TestJavaAccepts(t *testing.T) {
 	defer java.Close()
 	m := &Machine{Config: &settings.Config{}}
 	for paths, acceptsOwn := range map[string]bool{
-		"/list": true, "/reworded": true, "/restricted": true, "/removed /list": true, "/removed": false,
+		"/list": true, "/reworded": true, "/restricted": true, "/fingerprint": true, "/removed /list": true, "/removed": false,
 	} {
 		accepts := func(key auth.Secret) bool {
 			return m.JavaAccepts(t.Context(), java.Listener.Addr().String(), key, strings.Fields(paths)...)

@@ -267,6 +267,7 @@ var ReplaceEnv = &machine.Env{
 		return node.Check(ctx, cfg, nodes)
 	},
 	OperatorKey: operatorKey,
+	Accounts:    node.DatabaseAccounts,
 
 	CheckJava: machine.Command.CheckFiles,
 	Launchers: launcher.Inspect,
