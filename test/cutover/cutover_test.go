@@ -34,6 +34,8 @@ func TestCutover(t *testing.T) {
 		{"token key of Nacos 2.2", 1, testVerbatimKey},
 		{"login of Nacos 3", 1, testManagementLogin},
 		{"inferred overrides", 1, testInferredOverrides},
+		{"own values of applications", 1, testOwnValues},
+		{"fingerprints of Nacos 3.3", 1, testFingerprints},
 		{"refusals", 1, testRefusals},
 		{"disagreements", 3, testDisagreements},
 		{"Java does not start", 1, testJavaDoesNotStart},

@@ -56,6 +56,7 @@ func testManagementLogin(c *cluster) {
 }
 
 func testInferredOverrides(c *cluster) {
+	c.java.NoDistro = true // so all values may be an operator's
 	n := c.start().nodes[0]
 	deploy := func(service, version, want string) {
 		c.t.Helper()
@@ -64,7 +65,9 @@ func testInferredOverrides(c *cluster) {
 	}
 	deploy("early", "1", "1")
 	deploy("late", "1", "1")
-	succeed(c.launchAll("replace", "--yes")...)
+	cmd := c.launch(n, "replace", "--yes")
+	cmd.await("will count as an operator's")
+	succeed(cmd)
 	deploy("early", "2", "1")
 	for _, script := range []string{"bin/shutdown.sh", "bin/startup.sh -m standalone"} {
 		if out, err := exec.CommandContext(c.t.Context(), "sh", strings.Fields(n.Home+"/"+script)...).CombinedOutput(); err != nil {

@@ -84,7 +84,7 @@ func runProxy(socket string) error {
 			return fmt.Errorf("%s: %w", "Nacos failed to start", err)
 		}
 		defer web.Close()
-		if offset == 1000 {
+		if offset >= 1000 {
 			go forward(web, socket)
 		}
 	}

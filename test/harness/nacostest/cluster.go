@@ -33,6 +33,10 @@ type Cluster struct {
 	Standalone bool
 	TokenKey   auth.Secret // turns authentication on
 	Identity   [2]string   // the header and value that need no token
+	// Fingerprints, if set, has the only fingerprint with which a user's token is accepted, as in a
+	// Nacos 3.3.2 that requires them.
+	Fingerprints map[string]string
+	NoDistro     bool // the port for other nodes rejects all requests
 
 	routes    *http.ServeMux
 	intercept atomic.Pointer[Interceptor]
@@ -45,7 +49,7 @@ type Cluster struct {
 }
 
 // ClusterVersion is the release that a [Cluster] simulates.
-const ClusterVersion = "2.5.1"
+const ClusterVersion = "2.5.5"
 
 // NewCluster returns a cluster without data.
 func NewCluster() *Cluster {
@@ -196,8 +200,14 @@ func (c *Cluster) secured(h handler) handler {
 		if token == "" {
 			return failure(http.StatusForbidden, "user not found!")
 		}
-		if _, err := c.TokenKey.Verify(token, time.Now()); err != nil {
+		claims, err := c.TokenKey.Verify(token, time.Now())
+		if err != nil {
 			return failure(http.StatusForbidden, "%v", err)
+		}
+		if want, exists := c.Fingerprints[claims.User]; c.Fingerprints != nil {
+			if !exists || claims.Fingerprint != want {
+				return failure(http.StatusForbidden, "token is invalid or has been revoked!")
+			}
 		}
 		return h(r)
 	}

@@ -20,6 +20,9 @@ import (
 func (c *Cluster) handleGRPC(id string, m *grpcpb.Payload) *grpcpb.Payload {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if m.GetMetadata().GetType() == "DistroDataRequest" {
+		return c.distro(m)
+	}
 	var r struct {
 		Namespace, GroupName, ServiceName, Type string
 		Instances                               []Instance
@@ -62,13 +65,15 @@ func (c *Cluster) stream(_ any, stream grpc.ServerStream) (err error) {
 	return err
 }
 
-func (c *Cluster) clientIDs(*http.Request) any {
+func (c *Cluster) clientIDs(*http.Request) any { return object{"code": 0, "data": c.clients()} }
+
+func (c *Cluster) clients() []string {
 	ids := []string{}
 	for _, s := range c.services {
 		ids = slices.AppendSeq(ids, maps.Keys(s.instances))
 	}
 	slices.Sort(ids)
-	return object{"code": 0, "data": slices.Compact(ids)}
+	return slices.Compact(ids)
 }
 
 func (c *Cluster) publications(r *http.Request) any {
