@@ -58,6 +58,7 @@ type fleet struct {
 	services    []*service
 	changing    map[string][]*entry // by kind
 	subscribers []*subscriber
+	provider    *clienttest.Client
 	consumer    *clienttest.Client // it keeps registering and deregistering
 	journal     journal
 }
@@ -76,7 +77,7 @@ func startFleet(t *testing.T, s *servers, sdk string) *fleet {
 	f.journal.reset()
 	provider := f.startClient(t, sdk)
 	consumer := f.startClient(t, sdk, inGroup(consumerGroup)...)
-	f.consumer = consumer
+	f.provider, f.consumer = provider, consumer
 	old := f.startClient(t, oldSDK)
 	f.populate(t, provider, consumer, old)
 	f.repair(t) // Nacos 1.4 can lose its first persistent writes, and a subscriber would keep the empty list

@@ -11,10 +11,6 @@ import (
 	"time"
 )
 
-// lastMoments is how long before the pause a change of an instance may miss the copy: the copy may be
-// 2 s old, and Java takes a second to replicate.
-const lastMoments = 3 * time.Second
-
 // journal is what the fleet has seen in a phase.
 type journal struct {
 	mu      sync.Mutex
@@ -84,15 +80,14 @@ func (j *journal) addWrite(kind string, wait time.Duration) {
 
 // damage is what a phase did to the fleet.
 type damage struct {
-	phase                 string
-	pause                 span // in which no node responded
-	longestOutage         time.Duration
-	waits                 map[string]time.Duration
-	queries               int
-	wrong, wrongByNacos1  wrongLists
-	wrongFor              time.Duration // from the end of the pause
-	writes, lost          int
-	missed, missedAndLost int // changes of the last moments, which the other counts leave out
+	phase                string
+	pause                span // in which no node responded
+	longestOutage        time.Duration
+	waits                map[string]time.Duration
+	queries              int
+	wrong, wrongByNacos1 wrongLists
+	wrongFor             time.Duration // from the end of the pause
+	writes, lost         int
 }
 
 // wrongLists counts those that got a wrong list.
@@ -104,9 +99,9 @@ func (w wrongLists) String() string {
 
 func (d *damage) String() string {
 	return fmt.Sprintf("%s: pause %.1f s, on one node %.1f s; %d queries; wrong lists: %v, and from Nacos 1.x %v, until %.1f s after the pause; "+
-		"%d writes, %d lost; changes of the last %v: %d missed, of which %d lost; longest waits: %v",
+		"%d writes, %d lost; longest waits: %v",
 		d.phase, d.pause.length().Seconds(), d.longestOutage.Seconds(), d.queries, d.wrong, d.wrongByNacos1, d.wrongFor.Seconds(),
-		d.writes, d.lost, lastMoments, d.missed, d.missedAndLost, d.waits)
+		d.writes, d.lost, d.waits)
 }
 
 // check allows Nacos 1.x the wrong lists that it serves when it is undisturbed.
@@ -122,8 +117,8 @@ func (d *damage) check(t *testing.T, undisturbed wrongLists) {
 	}
 }
 
-// assess sums up a phase that ended with the given audit. copied says that the new servers started from a copy.
-func (j *journal) assess(t *testing.T, nodes int, audit []mismatch, copied bool, redone redos) *damage {
+// assess sums up a phase that ended with the given audit.
+func (j *journal) assess(t *testing.T, nodes int, audit []mismatch, redone redos) *damage {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	d := &damage{phase: t.Name(), writes: j.writes, waits: maps.Clone(j.waits)}
@@ -134,27 +129,19 @@ func (j *journal) assess(t *testing.T, nodes int, audit []mismatch, copied bool,
 	if len(j.outages) < nodes { // one of them always responded
 		d.pause.from = d.pause.to
 	}
-	missed, undone := map[*entry]mismatch{}, map[*entry]mismatch{}
+	undone := map[*entry]mismatch{}
 	excuse := func(m mismatch) bool {
-		if redone.explains(m) {
+		explained := redone.explains(m)
+		if explained {
 			undone[m.entry] = m
-			return true
 		}
-		justBefore := m.want.acked.After(d.pause.from.Add(-lastMoments)) && m.want.acked.Before(d.pause.to)
-		excused := copied && justBefore && m.entry.kind != config
-		if excused {
-			missed[m.entry] = m
-		}
-		return excused
+		return explained
 	}
 	logExamples(t, "wrong", d.countLists(j.lists, excuse))
 	lost := slices.DeleteFunc(slices.Clone(audit), excuse)
 	logExamples(t, "lost", lost)
-	logExamples(t, "missed", slices.Collect(maps.Values(missed)))
 	logExamples(t, "registered again by its client", slices.Collect(maps.Values(undone)))
 	d.lost = len(lost)
-	d.missed = len(missed)
-	d.missedAndLost = len(slices.DeleteFunc(audit, redone.explains)) - len(lost)
 	return d
 }
 

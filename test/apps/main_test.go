@@ -19,7 +19,7 @@ var (
 	logsFlag   = flag.String("apps.logs", "", "keep the output of the applications in this directory")
 
 	replaceFlag  = flag.String("apps.replace", "", "run TestReplace and TestNacosBaseline on three nodes of the Nacos 1.4 or 2.x release in this directory")
-	compareFlag  = flag.Bool("apps.compare", false, "TestReplace also measures a return without --firewall, and a restart of Nacos")
+	compareFlag  = flag.Bool("apps.compare", false, "TestReplace also measures a return with --firewall=false, and a restart of Nacos")
 	servicesFlag = flag.Int("apps.services", 1000, "services in those tests, at least 200")
 )
 

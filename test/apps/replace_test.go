@@ -20,6 +20,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 
 	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
 	"nactor/test/harness/clienttest"
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/proctest"
@@ -28,6 +29,8 @@ import (
 // settleTime is how long a phase goes on after its commands. By then, a copied instance has expired
 // unless its client is back.
 const settleTime = 40 * time.Second
+
+const returnPhase = "return"
 
 // overrideTime is how long after a return the overrides must still be there. Java drops them late.
 // Nacos 2.2 would do so four minutes after the pause.
@@ -60,11 +63,11 @@ func TestReplace(t *testing.T) {
 	m.phase("replace", m.replace, true)
 	m.fleet.journal.expectNactorLast(t)
 	for range *roundsFlag {
-		m.phase("return", m.rollBack, true)
+		m.phase(returnPhase, m.rollBack, true)
 		m.phase("replace-again", m.replace, true)
 	}
 	if !m.is1x && *compareFlag { // a later Nacos serves before it has any instances
-		m.phase("return-without-firewall", func(t *testing.T) { m.upgrade(t, m.homes, "return", "--yes") }, false)
+		m.phase("return-without-firewall", func(t *testing.T) { m.upgrade(t, m.homes, "return", "--yes", "--firewall=false") }, false)
 		m.phase("restart-of-nacos", m.restartAll, false)
 	}
 }
@@ -217,16 +220,21 @@ func (m *migration) phase(name string, action func(*testing.T), seamless bool) (
 	if m.aborted {
 		return wrongLists{}
 	}
+	settle := settleTime
+	if name == returnPhase && !m.is1x {
+		settle = overrideTime
+	}
 	m.owner.Run(name, func(t *testing.T) {
 		m.aborted = true
 		m.fleet.repair(t)
 		m.awaitTraffic(t, startTimeout)
 		m.fleet.journal.reset()
 		began := time.Now()
-		action(t)
-		time.Sleep(settleTime)
+		auditLedgers := m.fleet.keepLedgers(t, m.fleet.ledgers(fmt.Sprint("ledger-", len(results)), naming.ParseNacosVersion(m.version)), action)
+		time.Sleep(settle)
 
-		damage := m.fleet.journal.assess(t, len(m.homes), m.fleet.lostWrites(t), !m.is1x, readRedos(t, m.homes))
+		lost := slices.Concat(auditLedgers(), m.fleet.lostWrites(t))
+		damage := m.fleet.journal.assess(t, len(m.homes), lost, readRedos(t, m.homes))
 		calls := &result{scene: t.Name(), callers: m.callers(), failed: map[string]int{}}
 		results = append(results, damage, calls)
 		t.Log(damage)
@@ -255,8 +263,7 @@ func (m *migration) replace(t *testing.T) {
 
 func (m *migration) rollBack(t *testing.T) {
 	if !m.is1x {
-		m.upgrade(t, m.homes, "return", "--yes", "--firewall")
-		time.Sleep(overrideTime - settleTime)
+		m.upgrade(t, m.homes, "return", "--yes")
 		return
 	}
 	for i := len(m.homes); i > 0; i-- {

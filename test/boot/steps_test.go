@@ -70,7 +70,7 @@ func (s *site) force() {
 // upgrade runs nactor upgrade as the user of Nacos.
 func (s *site) upgrade(args string) (string, error) {
 	s.t.Helper()
-	out, err := s.try(s.user, "nactor upgrade "+args+" --yes --home "+home)
+	out, err := s.try(s.user, "nactor upgrade "+args+" --firewall=false --yes --home "+home)
 	s.t.Logf("nactor upgrade %s (succeeded: %t)\n%s", args, err == nil, out)
 	return out, err
 }

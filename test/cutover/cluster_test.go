@@ -26,6 +26,7 @@ type lab struct {
 	binary    string // with the scripts beside it, as in the archive
 	mysql     *databasetest.Server
 	databases atomic.Int32
+	firewall  bool // the test has a network of its own
 }
 
 func newLab(t *testing.T) *lab {

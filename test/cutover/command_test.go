@@ -40,6 +40,9 @@ func (c *cluster) launch(n *javatest.Node, args ...string) *command {
 	held, release := context.WithCancel(ctx)
 	cmd := &command{Cmd: exec.CommandContext(ctx, c.binary, "upgrade"), t: t, release: release, done: make(chan struct{})}
 	cmd.Args = append(append(cmd.Args, args...), "--home", n.Home)
+	if !c.firewall {
+		cmd.Args = append(cmd.Args, "--firewall=false")
+	}
 	cmd.Env = n.Env
 	cmd.Cancel = func() error {
 		if t.Failed() {

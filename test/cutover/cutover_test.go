@@ -3,10 +3,13 @@
 package cutover
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -155,6 +158,9 @@ func testPause(t *testing.T, l *lab) {
 		params := url.Values{"namespaceId": {bulkNamespace}, "serviceName": {fmt.Sprint("s", i)}, "ip": {"127.0.0.1"}, "port": {fmt.Sprint(1 + i)}}
 		c.java.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/nacos/v1/ns/instance?"+params.Encode(), nil))
 	}
+	// Without the raft log of the service settings, each batch would read all services.
+	log := filepath.Join(c.nodes[0].Home, "data/protocol/raft/naming_service_metadata/log")
+	must(t, errors.Join(os.MkdirAll(log, 0o755), os.WriteFile(filepath.Join(log, "000004.log"), nil, 0o644)))
 	began := time.Now()
 	large := c.replace()
 	t.Logf("the pause is %.1f s with a few services, and %.1f s with %d, of the commands' %.1f s", small.Seconds(), large.Seconds(), services, time.Since(began).Seconds())

@@ -28,25 +28,37 @@ import (
 	"nactor/test/harness/proctest"
 )
 
-func TestReturnWithFirewall(t *testing.T) {
+func TestFirewall(t *testing.T) {
 	if !proctest.InOwnNetwork(t) {
 		return
 	}
 	l := newLab(t)
-	run := func(name string, nodes int, test func(*cluster)) {
+	l.firewall = true
+	onJava := func(name string, nodes int, test func(*cluster)) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := l.newCluster(t, nodes).start()
-			c.replace()
-			c.send(c.nodes[0], slices.Concat(registrations, edits)...)
 			test(c)
 			for _, n := range c.nodes {
-				if rule := machine.FindClosedPorts(n.Home); rule != nil {
-					t.Errorf("%s is left on %s", rule.Name, n.Addr)
+				if table := tableOf(n); table != "" || machine.RecordsClosedPorts(n.Home) {
+					t.Errorf("the rule %q or its record is left on %s", table, n.Addr)
 				}
 			}
 		})
 	}
+	onJava("writes up to the switch", 3, testWritesUpToTheSwitch)
+	onJava("Java is too slow behind the fence", 3, testSlowCopyCallsTheSwitchOff)
+	onJava("a fence is flushed", 3, testFlushedFenceCallsTheSwitchOff)
+	onJava("the command dies behind its fence", 1, testFenceOutlivesNoCommand)
+
+	run := func(name string, nodes int, test func(*cluster)) {
+		onJava(name, nodes, func(c *cluster) {
+			c.replace()
+			c.send(c.nodes[0], slices.Concat(registrations, edits)...)
+			test(c)
+		})
+	}
+	run("the rule is flushed", 1, testFlushedRuleIsAddedAgain)
 	run("standalone", 1, func(c *cluster) { testClosedReturn(c) })
 	run("cluster", 3, func(c *cluster) { testClosedReturn(c) })
 	run("first machine is killed", 3, func(c *cluster) { testClosedReturn(c, first) })
@@ -57,12 +69,12 @@ func TestReturnWithFirewall(t *testing.T) {
 	run("a machine reboots", 3, testRebootKeepsPortsClosed)
 	run("a service has turned ephemeral", 1, func(c *cluster) {
 		c.send(c.nodes[0], `POST /instance serviceName=redis&ephemeral=false&ip=127.0.0.1&port=10`, `POST /instance serviceName=redis&ip=127.0.0.1&port=11`)
-		fail("both persistent and ephemeral instances", c.launchAll("return", "--yes", "--firewall")...)
+		fail("both persistent and ephemeral instances", c.launchAll("return", "--yes")...)
 		c.send(c.nodes[0], `DELETE /instance serviceName=redis&ephemeral=false&ip=127.0.0.1&port=10`)
 		c.send(c.nodes[0], `POST /instance serviceName=redis&ip=127.0.0.1&port=10`)
 		want, err := outsideView(c.t.Context(), c.nodes[0])
 		must(c.t, err)
-		cmd := c.launch(c.nodes[0], "return", "--yes", "--firewall")
+		cmd := c.launch(c.nodes[0], "return", "--yes")
 		cmd.await("] wait for the clients")
 		c.checkOutsideView(want, c.nodes[0])
 		c.send(c.nodes[0], append(slices.Clone(registrations),
@@ -70,10 +82,10 @@ func TestReturnWithFirewall(t *testing.T) {
 		succeed(cmd)
 	})
 	run("only one has the flag", 3, func(c *cluster) {
-		fail("--firewall", c.launch(c.nodes[first], "return", "--yes", "--firewall"), c.launch(c.nodes[last], "return", "--yes"))
+		fail("--firewall=false", c.launch(c.nodes[first], "return", "--yes"), c.launch(c.nodes[last], "return", "--yes", "--firewall=false"))
 	})
 	run("interrupted and replaced again", 1, func(c *cluster) {
-		cmd := c.launch(c.nodes[0], "return", "--firewall")
+		cmd := c.launch(c.nodes[0], "return")
 		cmd.hold("] start Java")
 		_, resume := c.holdJava(c.nodes[0], func(*http.Request) bool { return true })
 		cmd.answer("y")
@@ -114,7 +126,7 @@ func testCopiesOutliveACommand(c *cluster) {
 	c.awaitData(c.data(c.nodes[0]), c.nodes...)
 	want, err := outsideView(c.t.Context(), c.nodes[0])
 	must(c.t, err)
-	commands := c.launchAll("return", "--yes", "--firewall")
+	commands := c.launchAll("return", "--yes")
 	for _, cmd := range commands {
 		cmd.await("] wait for the clients")
 	}
@@ -149,7 +161,7 @@ func testCopiesEndWithTheirProviders(c *cluster) {
 	c.send(c.nodes[0], `POST /instance serviceName=deregisters&ip=127.0.0.1&port=20`+slow,
 		fmt.Sprint(`POST /instance serviceName=stops&ip=127.0.0.1&port=`, provider.Addr().(*net.TCPAddr).Port, slow))
 	c.awaitData(c.data(c.nodes[0]), c.nodes...)
-	commands := c.launchAll("return", "--yes", "--firewall")
+	commands := c.launchAll("return", "--yes")
 	for _, cmd := range commands {
 		cmd.await("] wait for the clients")
 	}
@@ -177,7 +189,7 @@ func testIdleClientIsResetAtOnce(c *cluster) {
 	proctest.Eventually(c.t, proctest.Timeout, "the client registers", func() error {
 		return client.Register(c.t.Context(), "idle", "127.0.0.1", 30, "a", "b")
 	})
-	cmd := c.launch(n, "return", "--firewall")
+	cmd := c.launch(n, "return")
 	cmd.hold("] close the ports")
 	cmd.answer("y")
 	select {
@@ -196,7 +208,7 @@ func testIdleClientIsResetAtOnce(c *cluster) {
 
 func testRebootKeepsPortsClosed(c *cluster) {
 	n := c.nodes[last]
-	commands := c.launchAll("return", "--firewall")
+	commands := c.launchAll("return")
 	commands[0].await(prompt)
 	commands[last].hold("] start Java")
 	commands[0].answer("y")
@@ -249,7 +261,7 @@ func testClosedReturn(c *cluster, victims ...int) {
 		})
 	}
 
-	commands, open := c.launchAll("return", "--firewall"), c.nodes
+	commands, open := c.launchAll("return"), c.nodes
 	commands[0].await(prompt)
 	c.send(c.nodes[0], registrations...) // in the place of heartbeats
 	for _, i := range victims {

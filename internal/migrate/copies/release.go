@@ -16,6 +16,9 @@ const (
 	pollInterval = time.Second
 	logInterval  = 250 * time.Millisecond
 
+	// stayTime is how long a connection must last. An SDK that has met closed ports can reconnect a second time.
+	stayTime = 5 * time.Second
+
 	// QuietTime without an arriving client shows that Java has worked off the clients' registrations.
 	QuietTime = 10 * time.Second
 	// MaxHoldTime ends the copies on a Java that is too busy to tell. It is less than the three minutes after
@@ -24,7 +27,7 @@ const (
 )
 
 // Release follows clients from Nactor to Java. A copy keeps an instance listed while its client moves, but
-// also hides what that client changes. So a release ends each copy as soon as its client has arrived, has
+// also hides what that client changes. So a release ends each copy as soon as its client has stayed, has
 // deregistered it, has stopped, or has had the time to arrive.
 type Release struct {
 	// Saved has Nactor's ephemeral instances, including those without a copy.
@@ -34,7 +37,8 @@ type Release struct {
 
 	// Registered returns what applications have registered in Java.
 	Registered func(context.Context) (nacosclient.Registered, error)
-	// Replicated says that Registered returns only what all Java nodes have.
+	// Replicated says that Registered returns only what all Java nodes have, and that no port was closed.
+	// Then a client need not stay.
 	Replicated bool
 	// Earlier is what Java had before the clients left, as in a rerun. It may be nil.
 	Earlier nacosclient.Registered
@@ -47,6 +51,27 @@ type Release struct {
 	mu   sync.Mutex          // guards Copies and the rest
 	back map[registrant]bool // Nactor's clients that have registered again
 	seen map[registrant]bool // Java's clients whose instances are known
+
+	visits map[registrant]visit      // Nactor's clients that Java has now
+	former map[registrant]registrant // Java's clients, and what they were in Nactor
+}
+
+// visit is an uninterrupted registration in Java.
+type visit struct {
+	client      string // Java's
+	first, last time.Time
+}
+
+// hasStayed reports whether an instance no longer needs its copy.
+func (r *Release) hasStayed(key naming.Key, in *naming.Instance) bool {
+	v, found := r.visits[registrant{key, ClientID(in)}]
+	switch {
+	case r.Replicated:
+		return found
+	case in.Client == nil: // it has no connection to lose, but Java needs a moment to replicate it
+		return v.last.After(v.first)
+	}
+	return v.last.Sub(v.first) >= stayTime
 }
 
 // HasArrived reports whether an instance's client has registered in Java. Call it only within [Held.Keep].
@@ -63,6 +88,7 @@ type registrant struct {
 // Run returns when all copies have ended, with those whose clients it has not seen.
 func (r *Release) Run(ctx context.Context) (unseen []string) {
 	r.back, r.seen = map[registrant]bool{}, map[registrant]bool{}
+	r.former = map[registrant]registrant{}
 	r.recordNeighbors()
 	ctx, stop := context.WithCancel(ctx)
 	var watchers sync.WaitGroup
@@ -86,14 +112,11 @@ func (r *Release) Run(ctx context.Context) (unseen []string) {
 	for held := true; held && wake.Sleep(ctx, pollInterval) == nil; {
 		waited := time.Since(began)
 		settled := time.Since(quietSince) > QuietTime
-		// Java needs a moment to replicate a registration, so this uses the arrivals of the previous round.
-		held = r.end(func(key naming.Key, in *naming.Instance) bool {
-			if r.HasArrived(key, in) {
-				return true
-			}
+		r.end(func(key naming.Key, in *naming.Instance) bool {
 			due := max(naming.ConnectionGrace, 2*naming.BeatInterval(in.Metadata))
 			expired := (settled && waited > due) || waited > MaxHoldTime
-			if unknown := latest == nil || len(latest[key][naming.Addr{}]) > 0; expired && !unknown {
+			_, isBack := r.visits[registrant{key, ClientID(in)}]
+			if unknown := latest == nil || len(latest[key][naming.Addr{}]) > 0; expired && !unknown && !isBack {
 				unseen = append(unseen, AddressOf(key, in))
 			}
 			return expired
@@ -104,9 +127,7 @@ func (r *Release) Run(ctx context.Context) (unseen []string) {
 			latest = now
 			r.record(now)
 		}
-		if r.Replicated {
-			held = r.end(r.HasArrived)
-		}
+		held = r.end(r.hasStayed)
 		if count := latest.Count(); count > most || mayBeBusy {
 			quietSince, most = time.Now(), max(most, count)
 		}
@@ -126,11 +147,21 @@ func (r *Release) end(ends func(naming.Key, *naming.Instance) bool) bool {
 func (r *Release) record(now nacosclient.Registered) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	earlier, at := r.visits, time.Now()
+	r.visits = map[registrant]visit{}
 	for key, instances := range r.Saved {
 		for _, in := range instances {
-			if len(now[key][in.Addr()]) > 0 {
-				r.back[registrant{key, ClientID(in)}] = true
+			clients, former := now[key][in.Addr()], registrant{key, ClientID(in)}
+			if len(clients) == 0 {
+				continue
 			}
+			v := earlier[former]
+			if !slices.Contains(clients, v.client) {
+				v = visit{client: clients[0], first: at}
+			}
+			v.last = at
+			r.visits[former], r.back[former] = v, true
+			r.former[registrant{key, v.client}] = former
 		}
 		for addr, clients := range now[key] {
 			for _, client := range clients {
@@ -198,7 +229,11 @@ func (r *Release) endDeregistered(all []Deregistration) {
 		}
 	}
 	requests := map[origin]map[Deregistration]bool{} // a set, because Java's replicas log them too
+	left := map[registrant]bool{}                    // after their arrival
 	for _, d := range all {
+		if former, found := r.former[registrant{d.Service, d.Client}]; found {
+			left[former] = true
+		}
 		if !r.seen[registrant{d.Service, d.Client}] {
 			addTo(requests, origin{d.Service, sourceOf(d.Client)}, d)
 		}
@@ -206,6 +241,9 @@ func (r *Release) endDeregistered(all []Deregistration) {
 	r.Copies.End(func(key naming.Key, in *naming.Instance) bool {
 		accountedFor := func(o origin) bool {
 			return awaited[o][registrant{key, ClientID(in)}] && len(requests[o]) >= len(awaited[o])
+		}
+		if left[registrant{key, ClientID(in)}] {
+			return true
 		}
 		source := sourceOf(ClientID(in))
 		return !behindProxy(in) && (accountedFor(origin{key, source}) || accountedFor(origin{source: source}))

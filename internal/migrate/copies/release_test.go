@@ -44,7 +44,8 @@ func TestEndOfCopies(t *testing.T) {
 		shop, cart     []*naming.Instance
 		uncopied       []*naming.Instance     // in shop
 		registers      map[int]registration   // by second
-		deregisters    map[int]Deregistration // likewise
+		vanishes       map[string]int         // the second in which a client loses its connection
+		deregisters    map[int]Deregistration // by second
 		want           map[int]int            // the second in which the last copy of each port ends
 		wantUnreturned int
 	}{
@@ -56,7 +57,13 @@ func TestEndOfCopies(t *testing.T) {
 		"a batch comes back smaller": {
 			shop:      []*naming.Instance{connected(1, "1_10.0.0.1_1"), connected(2, "1_10.0.0.1_1")},
 			registers: map[int]registration{2: {1, "2_10.0.0.1_2"}},
-			want:      map[int]int{1: 3, 2: 3},
+			want:      map[int]int{1: 7, 2: 7},
+		},
+		"a client loses its first connection": {
+			shop:      []*naming.Instance{local(1)},
+			registers: map[int]registration{2: {1, "2_127.0.0.1_2"}, 13: {1, "3_127.0.0.1_3"}},
+			vanishes:  map[string]int{"2_127.0.0.1_2": 4},
+			want:      map[int]int{1: 18},
 		},
 		"a new connection deregisters": {
 			shop:        []*naming.Instance{direct(1, "10.0.0.1"), direct(2, "10.0.0.2"), direct(3, "::1")},
@@ -69,7 +76,7 @@ func TestEndOfCopies(t *testing.T) {
 			registers: map[int]registration{6: {2, "2_127.0.0.1_4"}},
 			// A replica logs it again.
 			deregisters: map[int]Deregistration{2: {Client: "2_127.0.0.1_3", Service: shop}, 3: {Client: "2_127.0.0.1_3", Service: shop}},
-			want:        map[int]int{1: 6, 2: 7},
+			want:        map[int]int{1: 6, 2: 11},
 		},
 		"behind a proxy, the request may be anybody's": {
 			shop:        []*naming.Instance{connected(1, "1_10.0.0.1_1")},
@@ -85,7 +92,7 @@ func TestEndOfCopies(t *testing.T) {
 			shop:        []*naming.Instance{local(1), local(2)},
 			registers:   map[int]registration{2: {1, "2_127.0.0.1_3"}},
 			deregisters: map[int]Deregistration{5: {Client: "2_127.0.0.1_3", Service: shop}},
-			want:        map[int]int{1: 3, 2: timeout}, wantUnreturned: 1,
+			want:        map[int]int{1: 5, 2: timeout}, wantUnreturned: 1,
 		},
 		"clients without copies deregister": {
 			shop: []*naming.Instance{local(1)}, uncopied: []*naming.Instance{local(2)},
@@ -122,6 +129,9 @@ func TestEndOfCopies(t *testing.T) {
 				h.Registered = func(context.Context) (nacosclient.Registered, error) {
 					back := map[naming.Addr][]string{}
 					for at, r := range tt.registers {
+						if end, vanishes := tt.vanishes[r.client]; vanishes && end <= now() {
+							continue
+						}
 						if at <= now() {
 							back[online(r.port).Addr()] = []string{r.client}
 						}

@@ -18,6 +18,7 @@ import (
 	"nactor/internal/progress"
 	"nactor/internal/settings"
 	"nactor/internal/sys/files"
+	"nactor/internal/sys/firewall"
 )
 
 // Options are common to [Replace] and [Return].
@@ -25,7 +26,7 @@ type Options struct {
 	*machine.Machine
 	Release  string // of this binary
 	Yes      bool   // the operator has confirmed
-	Firewall bool   // a return keeps clients out until Java is complete
+	Firewall bool   // keep clients from Java while it is copied last, and until it is complete again
 
 	// Prompt asks the operator to confirm the switch. It delivers a line of input, or "" at the input's end.
 	Prompt func() <-chan string
@@ -51,6 +52,9 @@ func Begun(home string) bool {
 // command is what both directions have in common.
 type command struct {
 	Options
+
+	// tool changes the firewall, once findFirewall has found it.
+	tool firewall.Tool
 
 	// task names the command, the members, the release and the token key. Machines vote together
 	// only if theirs are equal.
@@ -221,8 +225,8 @@ func (c *command) connect(ctx context.Context, d direction, decided bool) error 
 	}
 	all := c.members()
 	c.task = fmt.Sprintf("%s %v with %s%s", d.verb, all, c.Release, tokenKeyDigest(c.Config))
-	if c.Firewall {
-		c.task += " and --firewall"
+	if !c.Firewall {
+		c.task += " and --firewall=false"
 	}
 	c.peers = &peers{
 		members:     all,

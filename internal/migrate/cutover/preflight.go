@@ -18,6 +18,7 @@ func Preflight(ctx context.Context, m *machine.Machine) []finding.Finding {
 	}
 	r := &replacement{}
 	r.Machine = m
+	r.Firewall = true
 	return m.Preflight(ctx, slices.Insert(r.checks(), 0, machine.Check{Name: "members", Run: r.fetchMembers}))
 }
 
@@ -32,6 +33,7 @@ func (r *replacement) checks() []machine.Check {
 		}},
 		{Name: "members", Run: r.checkMembers},
 		{Name: "ports", Run: r.checkGossipPort},
+		{Name: "firewall", Later: true, Run: r.checkFirewall},
 		{Name: "storage", Run: func(ctx context.Context) error { return r.Env.CanJoin(ctx, r.Config, nil) }},
 	}
 }

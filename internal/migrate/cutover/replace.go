@@ -1,6 +1,7 @@
 package cutover
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,6 +26,9 @@ type replacement struct {
 	tokens   copies.JavaTokens
 	store    stagedStore
 	unstage  func() // nil until the binary is in the home
+	fence    fence
+	breach   error     // why the fence did not hold until Java was killed
+	pausedAt time.Time // when the fence was raised
 	killedAt time.Time
 }
 
@@ -50,8 +54,9 @@ func Replace(ctx context.Context, o Options) error {
 			return err
 		}
 	}
-	r.java = r.localClient()
+	r.java = r.clientBehindFence()
 	defer r.java.Close()
+	defer r.fence.lift()
 	r.store = stagedStore{storage: r.Storage, home: r.Home, clustered: r.clustered()}
 	defer r.store.close()
 	do, err := r.resume(ctx, replaceVerb)
@@ -62,6 +67,9 @@ func Replace(ctx context.Context, o Options) error {
 		return err
 	}
 	fmt.Fprintf(r.Out, "Replacing Nacos at %s, in %s. All of %v switch together, with a pause of a few seconds.\n", r.Config.Self(), r.Home, r.members())
+	if !r.Firewall && r.hasServices() {
+		fmt.Fprintf(r.Out, "With --firewall=false, %s.\n", lossOfReplace)
+	}
 	err = r.run(ctx, direction{
 		verb: replaceVerb, runsTarget: r.runsNactor, staged: copyStaged, undo: r.undo,
 		stage: func(b *batch) error { return r.stageBatch(ctx, b) },
@@ -79,8 +87,11 @@ func Replace(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
-	pause := time.Since(r.killedAt)
+	pause := time.Since(cmp.Or(r.pausedAt, r.killedAt))
 	nextBoot, err := r.Confirm(r.Decided, machine.Nactor)
+	if r.breach != nil {
+		err = errors.Join(err, fmt.Errorf("this node runs Nactor, but clients could reach Java after the last copy: repeat the changes named above\n%w", r.breach))
+	}
 	if err == nil {
 		fmt.Fprintf(r.Out, "\nDone. Check all nodes: nactor doctor --server %s\n%s\n", r.Config.Self(), nextBoot)
 	}
@@ -146,6 +157,7 @@ func (r *replacement) undo() error {
 }
 
 func (r *replacement) copy(ctx context.Context) (string, error) {
+	defer r.extendFenceAtDecision(ctx)()
 	return "from " + r.peers.members[coordinator].String(), r.agree(ctx, func(ctx context.Context) error {
 		var p plan
 		p.StoreID, p.Voters = r.Storage.NewCluster(r.peers.members)
@@ -158,8 +170,11 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 			p.Origin.At = p.Began
 			return r.peers.stageOnAll(ctx, &batch{Plan: p})
 		}
-		from := source{java: r.java.SyncAPI(r.version), others: map[settings.Peer]*nacosclient.SyncAPI{}}
-		from.switches, from.registered = r.readSwitches, r.readRegistered
+		from := source{
+			java: r.java.SyncAPI(r.version), others: map[settings.Peer]*nacosclient.SyncAPI{}, fenced: r.fences(),
+			switches: r.readSwitches, registered: r.readRegistered,
+			settingsChanged: func() time.Time { return settingsChanged(r.Home) },
+		}
 		for _, member := range r.peers.members[1:] {
 			client := r.clientOf(member)
 			defer client.Close()
@@ -189,12 +204,16 @@ func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
 		return errors.New("its Java node has stopped since the check: start it, and wait until it is ready")
 	}
 	r.plan = b.Plan
-	return r.store.apply(ctx, b, r.peers.self)
+	if err := r.store.apply(ctx, b, r.peers.self); err != nil {
+		return err
+	}
+	return r.obey(b.Fence)
 }
 
 // stopJava first makes the home start Nactor, in case systemd restarts it or the machine reboots. It
 // kills Java, because a graceful stop would push lists without the clients that it has disconnected.
 func (r *replacement) stopJava(context.Context) (string, error) {
+	defer r.fence.lift()
 	r.closePeers() // the server needs the port
 	if err := r.store.close(); err != nil {
 		return "", err
@@ -210,8 +229,7 @@ func (r *replacement) stopJava(context.Context) (string, error) {
 	}
 	installed, err := machine.Activate(r.Home, r.Scripts)
 	if pid := r.JavaPID(); err == nil && pid != 0 {
-		r.killedAt = time.Now()
-		err = r.Kill(pid)
+		err = r.killJava(pid)
 	}
 	return "installed " + installed, err
 }
@@ -227,16 +245,15 @@ func (r *replacement) startNactor(ctx context.Context) (string, error) {
 	return fmt.Sprintf("process %d is ready", r.NactorPID()), err
 }
 
-// listLag is how long Java takes to list a change that it has acknowledged.
-const listLag = time.Second
-
 func (r *replacement) printSummary(pause time.Duration) {
+	wasOpen := !r.Firewall || r.breach != nil
 	if !r.killedAt.IsZero() {
+		fmt.Fprintf(r.Out, "The pause was %.1f s.\n", pause.Seconds())
+	}
+	if !r.killedAt.IsZero() && wasOpen && r.hasServices() {
 		clock := func(t time.Time) string { return t.Local().Format(time.TimeOnly) }
-		fmt.Fprintf(r.Out, "The pause was %.1f s. Repeat these changes if any were made before %s:\n"+
-			"  since %s, of persistent instances, and offline states, weights or metadata set by an operator\n"+
-			"  since %s, of switches, protection thresholds and health checks\n",
-			pause.Seconds(), clock(r.killedAt.Add(time.Second)), clock(r.plan.Origin.At.Add(-listLag)), clock(r.plan.Began))
+		fmt.Fprintf(r.Out, "Repeat any change of persistent instances, offline states, weights, metadata, service settings or switches from %s to %s.\n",
+			clock(r.plan.Origin.At.Add(-listLag)), clock(r.killedAt.Add(time.Second)))
 	}
 	if r.hasServices() {
 		fmt.Fprintf(r.Out, "Values that operators have set are kept as inferred overrides. In a minute, list them:\n"+

@@ -5,23 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"net/http"
 	"os"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/copies"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
-	"nactor/internal/progress"
 	"nactor/internal/sys/files"
-	"nactor/internal/sys/wake"
 )
 
 // contents is the naming data of a server.
@@ -119,80 +115,61 @@ func (r *rollback) javaCluster() (_ javaCluster, closeAll func()) {
 	}
 }
 
-// job is a sequence of requests to Java, each of which is retried until it succeeds.
-type job struct {
-	name     string
-	requests []func(context.Context) error
-	err      error // of the last failed request
-}
-
-const (
-	restoreConcurrency = 16
-	restoreRetry       = 250 * time.Millisecond
-	restoreStall       = time.Minute // without progress; it covers the start of the other Java nodes
-	maxReported        = 10
-)
-
 // giveBack makes a Java server that has the persistent instances and switches of before equal to
 // after. It leaves alone the instances that clients have added since its start.
 func giveBack(ctx context.Context, java javaCluster, before, after contents) error {
 	jobs := switchJobs(java.SyncAPI, before.switches, after.switches)
-	keys := maps.Clone(before.services)
+	keys := map[naming.Key]naming.Saved{}
+	maps.Copy(keys, before.services)
 	maps.Copy(keys, after.services)
+	return completeJobs(ctx, append(jobs, restoreJobs(ctx, java, maps.Keys(keys), before, after)...))
+}
+
+// restoreJobs leaves out the persistent instances that have not changed, and that all nodes list.
+func restoreJobs(ctx context.Context, java javaCluster, keys iter.Seq[naming.Key], before, after contents) (jobs []*job) {
+	listings := map[string][]nacosclient.Lists{} // by namespace, for each node
 	for key := range keys {
-		jobs = append(jobs, restoreJob(java, key, before, after))
-	}
-	return completeJobs(ctx, jobs)
-}
-
-func restoreJob(java javaCluster, key naming.Key, before, after contents) *job {
-	s := serviceJob{job{name: "service " + key.String()}, java.SyncAPI, key}
-	old := before.services[key].Instances
-	if len(old) > 0 && !isPersistent(key, before, after) {
-		s.removeService(java.nodes, old)
-		old = nil
-	}
-	s.restore(after.services[key], old)
-	return &s.job
-}
-
-// completeJobs retries jobs for as long as any makes progress.
-func completeJobs(ctx context.Context, jobs []*job) error {
-	total := len(jobs)
-	ctx, cancel := progress.WithTimeout(ctx, restoreStall)
-	defer cancel()
-	return wake.Retry(ctx, restoreRetry, func() error {
-		runJobs(ctx, jobs, total)
-		jobs = slices.DeleteFunc(jobs, func(j *job) bool { return len(j.requests) == 0 })
-		if len(jobs) == 0 {
-			return nil
-		}
-		errs := []error{fmt.Errorf("%d services or switches could not be written", len(jobs))}
-		for _, j := range jobs[:min(len(jobs), maxReported)] {
-			errs = append(errs, fmt.Errorf("%s: %w", j.name, j.err))
-		}
-		return errors.Join(errs...)
-	})
-}
-
-// runJobs runs each job up to its first failure.
-func runJobs(ctx context.Context, jobs []*job, total int) {
-	var group errgroup.Group
-	group.SetLimit(restoreConcurrency)
-	var done atomic.Int64
-	for _, j := range jobs {
-		group.Go(func() error {
-			for ; len(j.requests) > 0; j.requests = j.requests[1:] {
-				j.err = j.requests[0](ctx)
-				if j.err != nil {
-					return nil
-				}
+		s := serviceJob{job: job{name: "service " + key.String()}, java: java.SyncAPI, key: key}
+		old := before.services[key].Instances
+		if len(old) > 0 && listings[key.Namespace] == nil {
+			for _, node := range java.nodes {
+				lists, _ := node.NamespaceLists(ctx, key.Namespace) // without them, all instances are written
+				listings[key.Namespace] = append(listings[key.Namespace], lists)
 			}
-			progress.Report(ctx, "writing to Java", total-len(jobs)+int(done.Add(1)), total)
-			return nil
-		})
+		}
+		var present []*naming.Instance
+		for i, lists := range listings[key.Namespace] {
+			if i == 0 {
+				present = old
+			}
+			listed := indexOf(lists[key].Instances)
+			present = slices.DeleteFunc(slices.Clone(present), func(in *naming.Instance) bool { return !listed.has(in) })
+		}
+		if len(old) > 0 && !isPersistent(key, before, after) {
+			s.removeService(java.nodes, old)
+			old = nil
+		}
+		s.restore(after.services[key], old, indexOf(present))
+		jobs = append(jobs, &s.job)
 	}
-	_ = group.Wait() // each job keeps its error
+	return jobs
+}
+
+// index finds instances by their address.
+type index map[naming.Addr]*naming.Instance
+
+func indexOf(instances []*naming.Instance) index {
+	all := index{}
+	for _, in := range instances {
+		all[in.Addr()] = in
+	}
+	return all
+}
+
+// has reports whether an instance is there with the same values. Java checks its health anew.
+func (x index) has(in *naming.Instance) bool {
+	found := x[in.Addr()]
+	return found != nil && found.SameAttributes(in)
 }
 
 func switchJobs(java *nacosclient.SyncAPI, before, after *naming.Switches) (jobs []*job) {
@@ -219,16 +196,19 @@ func switchJobs(java *nacosclient.SyncAPI, before, after *naming.Switches) (jobs
 	return []*job{j}
 }
 
-func (j *job) add(request func(context.Context) error) { j.requests = append(j.requests, request) }
-
 type serviceJob struct {
 	job
 	java *nacosclient.SyncAPI
 	key  naming.Key
 }
 
-func (s *serviceJob) write(method string, in *naming.Instance) {
-	s.add(func(ctx context.Context) error { return s.java.WriteInstance(ctx, method, s.key, in) })
+// write adds a step that writes some instances at the same time.
+func (s *serviceJob) write(method string, instances ...*naming.Instance) {
+	var step []request
+	for _, in := range instances {
+		step = append(step, func(ctx context.Context) error { return s.java.WriteInstance(ctx, method, s.key, in) })
+	}
+	s.add(step...)
 }
 
 // placeholder creates an ephemeral service, which the v1 API cannot do otherwise. It is offline.
@@ -240,40 +220,46 @@ func placeholderAt(port int) *naming.Instance {
 
 func isPlaceholder(in *naming.Instance) bool { return in.IP == ownSource.String() }
 
-// register writes a persistent instance. Its override comes later, so an offline one is registered as offline.
-func (s *serviceJob) register(saved naming.Saved, in *naming.Instance) {
-	own := *in
-	own.Enabled = in.Enabled && saved.Overrides[in.Addr()].Apply(in).Enabled
-	s.write(http.MethodPost, &own)
+// registrations returns the persistent instances as Java must have them. It keeps only the last one at an
+// ip:port. Overrides come later, so an offline instance is registered as offline.
+func registrations(saved naming.Saved) []*naming.Instance {
+	byHost := map[naming.Addr]*naming.Instance{}
+	for _, in := range saved.Instances {
+		own := *in
+		own.Enabled = in.Enabled && saved.Overrides[in.Addr()].Apply(in).Enabled
+		byHost[hostOf(in)] = &own
+	}
+	return slices.SortedFunc(maps.Values(byHost), (*naming.Instance).Compare)
 }
 
-func (s *serviceJob) restore(saved naming.Saved, old []*naming.Instance) {
+func hostOf(in *naming.Instance) naming.Addr { return naming.Addr{IP: in.IP, Port: in.Port} }
+
+// restore writes a service of which Java has started with old, and certainly has present.
+func (s *serviceJob) restore(saved naming.Saved, old []*naming.Instance, present index) {
 	ephemeral := len(saved.Instances)+len(old) == 0
 	if ephemeral && (saved.Meta != nil || len(saved.Overrides) > 0) {
 		s.write(http.MethodPost, placeholder)
 		defer s.write(http.MethodDelete, placeholder)
 	}
-	for _, in := range saved.Instances {
-		s.register(saved, in)
-	}
-	gone := s.remove(old, saved.Instances)
+	all := registrations(saved)
+	s.write(http.MethodPost, slices.DeleteFunc(slices.Clone(all), present.has)...)
+	gone := indexOf(s.remove(old, saved.Instances))
+	var overrides []*naming.Instance
 	for addr, o := range saved.Overrides {
-		if slices.ContainsFunc(gone, func(in *naming.Instance) bool { return in.Addr() == addr }) {
+		if gone[addr] != nil {
 			continue // it would keep the instance online when a rerun removes it
 		}
-		s.write(http.MethodPut, &naming.Instance{
+		overrides = append(overrides, &naming.Instance{
 			IP: addr.IP, Port: addr.Port, Cluster: addr.Cluster, Healthy: true, Ephemeral: ephemeral,
 			Weight: o.Weight, Enabled: o.Enabled, Metadata: o.Metadata,
 		})
 	}
+	s.write(http.MethodPut, overrides...)
 	if saved.Meta != nil {
 		s.add(func(ctx context.Context) error { return s.java.UpdateService(ctx, s.key, *saved.Meta) })
 	}
-	for _, in := range saved.Instances {
-		if saved.Meta.Unchecked(in.Cluster) { // Java's default check may have changed its health meanwhile
-			s.register(saved, in)
-		}
-	}
+	// Java starts without the settings, so its default check may have changed the health of these.
+	s.write(http.MethodPost, slices.DeleteFunc(all, func(in *naming.Instance) bool { return !saved.Meta.Unchecked(in.Cluster) })...)
 }
 
 // removeService deletes a persistent service that has turned ephemeral, because Java never changes
@@ -290,9 +276,7 @@ func (s *serviceJob) removeService(nodes []*nacosclient.SyncAPI, old []*naming.I
 	// The deletion is in another raft group. A node that applied it first would create the service again.
 	gone := removal.takeOffline(old)
 	removal.awaitLists(nodes, func(l []*naming.Instance) error { return checkOffline(l, gone) })
-	for _, in := range gone {
-		removal.write(http.MethodDelete, in)
-	}
+	removal.write(http.MethodDelete, gone...)
 	removal.awaitLists(nodes, func(l []*naming.Instance) error {
 		if len(l) > 0 {
 			return fmt.Errorf("%s:%d is still listed", l[0].IP, l[0].Port)
@@ -300,13 +284,16 @@ func (s *serviceJob) removeService(nodes []*nacosclient.SyncAPI, old []*naming.I
 		return nil
 	})
 	removal.add(func(ctx context.Context) error { return s.java.RemoveService(ctx, s.key) })
-	for _, request := range removal.requests {
-		s.add(func(ctx context.Context) error {
-			if refilled {
-				return nil
+	for _, step := range removal.steps {
+		for i, send := range step {
+			step[i] = func(ctx context.Context) error {
+				if refilled {
+					return nil
+				}
+				return send(ctx)
 			}
-			return request(ctx)
-		})
+		}
+		s.add(step...)
 	}
 }
 
@@ -324,9 +311,7 @@ func (s *serviceJob) remove(before, after []*naming.Instance) (gone []*naming.In
 	if len(gone) > 0 {
 		s.awaitLists([]*nacosclient.SyncAPI{s.java}, func(l []*naming.Instance) error { return checkOffline(l, gone) })
 	}
-	for _, in := range gone {
-		s.write(http.MethodDelete, in)
-	}
+	s.write(http.MethodDelete, gone...)
 	return gone
 }
 
@@ -335,8 +320,8 @@ func (s *serviceJob) takeOffline(instances []*naming.Instance) (offline []*namin
 		in := *in
 		in.Enabled = false
 		offline = append(offline, &in)
-		s.write(http.MethodPost, &in)
 	}
+	s.write(http.MethodPost, offline...)
 	return offline
 }
 

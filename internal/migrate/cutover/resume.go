@@ -55,7 +55,7 @@ const (
 	noConfigs         // they have only services
 
 	// This run of return.
-	withFirewall  // by the flag, or by [whetherFirewall]
+	withFirewall  // by default, or by [whetherFirewall]
 	forced        // by --force
 	rerun         // an earlier run has begun to switch this machine
 	isCoordinator // this machine has the lowest address

@@ -199,7 +199,7 @@ var factNames = map[facts]string{
 	javaServesClients: "Java has open ports at any member",
 	noServices:        "the servers have only configs",
 	noConfigs:         "the servers have only services",
-	withFirewall:      "`--firewall` applies",
+	withFirewall:      "the firewall is used",
 	forced:            "`--force` is given",
 	rerun:             "the run began in `returning`",
 	isCoordinator:     "this machine is the coordinator",

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -19,7 +18,6 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/progress"
 	"nactor/internal/sys/files"
-	"nactor/internal/sys/firewall"
 )
 
 // rollback is one run of nactor upgrade return.
@@ -31,9 +29,10 @@ type rollback struct {
 	// found has the facts that this run has learned once. [rollback.situation] adds those that change.
 	found situation
 
-	tool     firewall.Tool
-	openedAt time.Time        // when this run removed the firewall rule
-	copies   *ephemeralCopies // nil unless this run has registered them
+	stopGuard func()           // see [rollback.guardRule]; idempotent
+	flushedAt []string         // the times at which the guard has missed the rule
+	openedAt  time.Time        // when this run removed the firewall rule
+	copies    *ephemeralCopies // nil unless this run has registered them
 
 	// For the [copies.Release], from the start of Java.
 	saved     map[naming.Key][]*naming.Instance
@@ -43,7 +42,7 @@ type rollback struct {
 
 // Return brings back the Java node that [Replace] has replaced, together with all other members.
 func Return(ctx context.Context, o Options) error {
-	r := &rollback{}
+	r := &rollback{stopGuard: func() {}}
 	r.Options = o
 	defer r.reportClosedPorts()
 	p, err := loadPlan(o.Home)
@@ -78,7 +77,11 @@ func Return(ctx context.Context, o Options) error {
 	r.found = situation{verb: returnVerb, home: r.Home, phase: r.plan.Phase}
 	rule := machine.FindClosedPorts(r.Home)
 	r.found.known.set(ruleRecorded, rule != nil)
-	r.found.known.set(portsClosed, rule != nil && rule.InEffect)
+	if rule != nil && rule.Intact() {
+		r.tool = rule.Tool
+		r.found.known |= portsClosed
+	}
+	defer func() { r.stopGuard() }()
 	r.Firewall = r.should(whetherFirewall)
 	if r.should(whetherDiscard) {
 		if err := errors.Join(os.RemoveAll(path(r.Home, lastInstancesFile)), os.RemoveAll(path(r.Home, restoredFile))); err != nil {
@@ -108,6 +111,7 @@ func Return(ctx context.Context, o Options) error {
 		r.removeCompletionMarker(r.Decided)
 	}
 	nextBoot, err := r.Confirm(r.Decided, machine.Java)
+	err = errors.Join(err, r.errFlushed())
 	if err == nil {
 		fmt.Fprintf(r.Out, "\nDone. Java serves. If an application is still not listed in a minute, restart it.\n%s\n", nextBoot)
 	}
@@ -221,8 +225,8 @@ func (r *rollback) stopNactor(ctx context.Context) (string, error) {
 // setMetadataAside renames two of Java's raft groups. Java's API cannot remove an override, and replaying
 // overrides or service settings can turn a persistent service into an ephemeral one. So Java starts without both.
 func (r *rollback) setMetadataAside() error {
-	for _, group := range []string{"naming_instance_metadata", "naming_service_metadata"} {
-		dir := filepath.Join(r.Home, "data", "protocol", "raft", group)
+	for _, group := range []string{overridesGroup, serviceSettingsGroup} {
+		dir := raftGroupDir(r.Home, group)
 		if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
 			continue
 		}

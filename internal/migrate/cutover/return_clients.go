@@ -14,7 +14,7 @@ import (
 	"nactor/internal/sys/wake"
 )
 
-// The steps of a return with --firewall that see the clients back to Java. The machine that has given Java
+// The steps of a return with the firewall that see the clients back to Java. The machine that has given Java
 // the services holds copies of their instances, and so does the next one, in case that command dies.
 
 // finisher returns the machine that has given Java the services, or -1.

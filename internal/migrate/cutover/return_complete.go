@@ -6,10 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -136,14 +134,7 @@ func (r *rollback) complete(ctx context.Context, java javaCluster, before, after
 
 func (r *rollback) startCopies(ctx context.Context, copies map[naming.Key][]*naming.Instance) error {
 	options := r.clientOptions()
-	options.DialGRPC = func(ctx context.Context, address string) (net.Conn, error) {
-		d := net.Dialer{LocalAddr: &net.TCPAddr{IP: ownSource.AsSlice()}}
-		conn, err := d.DialContext(ctx, "tcp4", net.JoinHostPort("127.0.0.1", strconv.Itoa(r.Config.GRPCPort())))
-		if err != nil { // Java may listen only on the member's address
-			return d.DialContext(ctx, "tcp4", address)
-		}
-		return conn, nil
-	}
+	options.DialGRPC = dialAsOwn
 	java := nacos.Of(nacosclient.New(r.Config.Self().String(), options))
 	defer java.Close()
 	if len(copies) > 0 {
@@ -180,9 +171,7 @@ func (r *rollback) compare(ctx context.Context, members []settings.Peer, want ma
 
 // repair writes services again. Java does not repeat the replication of a batch that a node has missed.
 func (r *rollback) repair(java javaCluster, before, after contents, wrong map[naming.Key]error) {
-	var jobs []*job
 	for key := range wrong {
-		jobs = append(jobs, restoreJob(java, key, before, after))
 		if held := r.copies.Instances[key]; held != nil {
 			r.copies.Keep(key, held)
 		}
@@ -190,7 +179,7 @@ func (r *rollback) repair(java javaCluster, before, after contents, wrong map[na
 	// Not in the step's context, because repeated writes are no progress. The next comparison shows a failure.
 	quiet, cancel := context.WithTimeout(r.Decided, repairInterval)
 	defer cancel()
-	_ = completeJobs(quiet, jobs)
+	_ = completeJobs(quiet, restoreJobs(quiet, java, maps.Keys(wrong), before, after))
 }
 
 // mixedServices returns those whose ephemeral instances Java cannot hold.

@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"io"
 	"net"
 	"net/netip"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"nactor/internal/migrate/machine"
@@ -23,26 +23,6 @@ import (
 )
 
 // The steps of a return that keep clients out until Java is complete.
-
-// ownSource is the address from which this command connects to the local gRPC port. Java's nodes do not
-// use that port, so it is closed to all others, and so to the applications on the members' machines too.
-var ownSource = netip.MustParseAddr("127.78.65.67")
-
-// ruleName differs between the homes of a machine.
-func (r *rollback) ruleName() string {
-	return fmt.Sprintf("nactor_%d_%08x", r.Config.Port, crc32.ChecksumIEEE([]byte(r.Config.IP)))
-}
-
-func (r *rollback) findFirewall() (err error) {
-	if r.tool == "" {
-		r.tool, err = firewall.Find(r.ruleName())
-	}
-	if err != nil {
-		return machine.Usagef("--firewall needs nft, or iptables and ip6tables, as root or by sudo without a password. "+
-			"Install one, and allow it with visudo, as in: %s ALL=(root) NOPASSWD: /usr/sbin/nft\n%w", machine.UserName(os.Geteuid()), err)
-	}
-	return nil
-}
 
 func (r *rollback) rule(ctx context.Context) firewall.Rule {
 	// A machine may send from another address than the listed one.
@@ -64,14 +44,11 @@ func (r *rollback) rule(ctx context.Context) firewall.Rule {
 	// Java's nodes do not query each other for lists, but a 1.x client or a proxy on their machines does.
 	get := "GET " + strings.TrimSuffix(r.Config.ContextPath, "/")
 	lists := []string{get + "/v1/ns/instance/list", get + "/v2/ns/instance/list"} // the command itself uses v3's
-	rule := firewall.Rule{Name: r.ruleName(), Ports: []firewall.Port{
+	// Java's nodes do not use the gRPC port, so that is closed to them too.
+	return firewall.Rule{Name: r.ruleName(), Host: r.ruleHost(), Ports: []firewall.Port{
 		{Number: r.Config.Port, Except: slices.Compact(members), Requests: lists},
 		{Number: r.Config.GRPCPort(), Except: []netip.Addr{ownSource}},
 	}}
-	if bound, err := netip.ParseAddr(r.Config.BindAddress); err == nil && bound.IsLoopback() {
-		rule.Host = bound.Unmap() // a trial cluster on one machine. Otherwise Java's gRPC port is on all addresses
-	}
-	return rule
 }
 
 const (
@@ -88,12 +65,13 @@ func (r *rollback) closePorts(ctx context.Context) (string, error) {
 	how := s.answer(howToClose)
 	switch how {
 	case alreadyClosed:
+		r.guardRule(r.rule(ctx))
 		r.peers.take(ctx, closed)
 		return "already closed", nil
 	case leaveOpen:
 		return "left open, because Java already runs", nil
 	}
-	if err := r.findFirewall(); err != nil {
+	if err := r.findFirewall(lossOfReturn); err != nil {
 		return "", err
 	}
 	isFirstSave := how == saveAndClose
@@ -102,9 +80,11 @@ func (r *rollback) closePorts(ctx context.Context) (string, error) {
 			return "", err
 		}
 	}
-	if err := machine.ClosePorts(r.Home, r.tool, r.rule(ctx)); err != nil {
+	rule := r.rule(ctx)
+	if err := machine.ClosePorts(r.Home, r.tool, rule); err != nil {
 		return "", err
 	}
+	r.guardRule(rule)
 	r.found.known |= portsClosed
 	closedAt := time.Now()
 	r.peers.take(ctx, closed)
@@ -118,6 +98,38 @@ func (r *rollback) closePorts(ctx context.Context) (string, error) {
 		return result, r.saveInstances()
 	}
 	return result, nil
+}
+
+// guardRule adds the rule again if a reload of the firewall flushes it, until [rollback.stopGuard].
+func (r *rollback) guardRule(rule firewall.Rule) {
+	ctx, cancel := context.WithCancel(r.Decided)
+	check := func() {
+		// The operator who removes the rule by hand removes its record too.
+		if r.tool.Intact(rule.Name) != nil && machine.RecordsClosedPorts(r.Home) {
+			r.flushedAt = append(r.flushedAt, time.Now().Format(time.TimeOnly))
+			_ = r.tool.Add(rule) // the next check tries again
+		}
+	}
+	var guard sync.WaitGroup
+	guard.Go(func() {
+		for wake.Sleep(ctx, pollInterval) == nil {
+			check()
+		}
+		check()
+	})
+	r.stopGuard = func() {
+		cancel()
+		guard.Wait()
+	}
+}
+
+// errFlushed returns an error if clients could reach a server that was stopping or incomplete.
+func (r *rollback) errFlushed() error {
+	if r.flushedAt == nil {
+		return nil
+	}
+	return fmt.Errorf("the return has finished, but the firewall rule was found flushed, and added again, at %s. "+
+		"Just before, clients may have got incomplete lists, and their changes may be lost", someOf(r.flushedAt))
 }
 
 // disconnectClients makes idle gRPC clients run into the rule now. A Java SDK that does so in its own
@@ -207,6 +219,7 @@ func (r *rollback) openPorts(ctx context.Context) (string, error) {
 			return "", fmt.Errorf("%w\nTo open them regardless, run the command again with --force", err)
 		}
 	}
+	r.stopGuard()
 	r.openedAt = time.Now()
 	return "clients can connect", machine.OpenPorts(r.Home)
 }

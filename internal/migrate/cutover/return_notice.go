@@ -23,15 +23,14 @@ func (r *rollback) printCost(ctx context.Context) {
 			"and do not interrupt the command: it keeps the instances registered until their clients are back.\n")
 		return
 	}
-	fmt.Fprint(r.Out, "No server responds until Java has started, which takes a minute or two. For about a minute after that, lists can be\n"+
-		"incomplete or old, and include offline instances, so calls between applications can fail.\n"+
+	fmt.Fprint(r.Out, "No server responds until Java has started, which takes a minute or two. With --firewall=false, lists can then be\n"+
+		"incomplete or old for about a minute, and include offline instances, so calls between applications can fail.\n"+
 		"Change no persistent instances, offline states or weights until this command ends: it may overwrite them.\n")
 	if offline, err := r.offlineInstances(ctx); err != nil {
 		fmt.Fprintf(r.Out, "The offline instances could not be listed: %v\n", err)
 	} else if len(offline) > 0 {
 		fmt.Fprintf(r.Out, "These offline instances may get traffic: %s\n", someOf(offline))
 	}
-	fmt.Fprintln(r.Out, "To avoid all that, add --firewall on all machines, which keeps clients out until Java is complete.")
 }
 
 func (r *rollback) servesNaming() bool { return r.NactorPID() != 0 && r.hasServices() }
@@ -80,12 +79,12 @@ func (r *rollback) checkFirewall(ctx context.Context) error {
 		return nil
 	}
 	if _, err := r.offlineInstances(ctx); nacosclient.Denied(err) && !machine.IsKeyRejected(err) { // both servers have the same users
-		return machine.Usagef("--firewall needs an administrator to register instances in Java: run nactor login --server %s (%w)", r.Self, err)
+		return machine.Usagef("this command needs an administrator to register instances in Java: run nactor login --server %s (%w)", r.Self, err)
 	}
-	return r.findFirewall()
+	return r.findFirewall(lossOfReturn)
 }
 
-// checkKinds returns an error if --firewall cannot keep its promise, because Java would reject instances.
+// checkKinds returns an error if Java could not become complete, because it would reject instances.
 func (r *rollback) checkKinds(ctx context.Context) error {
 	if !r.Firewall || !r.servesNaming() {
 		return nil

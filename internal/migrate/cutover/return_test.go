@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -24,9 +25,9 @@ func online(port int) *naming.Instance {
 }
 
 func TestOfflineInstanceIsNeverWrittenAsOnline(t *testing.T) {
-	writes := 0
+	var writes atomic.Int32
 	java := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		writes++
+		writes.Add(1)
 		if r.FormValue("enabled") != "false" {
 			t.Errorf("%s brings port %s online", r.Method, r.FormValue("port"))
 		}
@@ -39,10 +40,11 @@ func TestOfflineInstanceIsNeverWrittenAsOnline(t *testing.T) {
 		Instances: []*naming.Instance{online(1), byItself},
 		Overrides: map[naming.Addr]*naming.Override{online(1).Addr(): {}, byItself.Addr(): {Enabled: true, InheritsEnabled: true}},
 	}}}
+	after.switches = naming.DefaultSwitches()
 	after.resolveOverrides()
 	api := nacosclient.New(java.URL, nacosclient.Options{}).SyncAPI("2.2.3")
-	if err := completeJobs(t.Context(), []*job{restoreJob(javaCluster{SyncAPI: api}, shop, contents{}, after)}); err != nil || writes != 4 {
-		t.Errorf("got %v after %d writes, want a registration and an override for each instance", err, writes)
+	if err := giveBack(t.Context(), javaCluster{SyncAPI: api}, contents{switches: after.switches}, after); err != nil || writes.Load() != 4 {
+		t.Errorf("got %v after %d writes, want a registration and an override for each instance", err, writes.Load())
 	}
 }
 

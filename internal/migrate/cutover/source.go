@@ -10,86 +10,109 @@ import (
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/copies"
-	"nactor/internal/migrate/reconcile"
 	"nactor/internal/nacosclient"
 	"nactor/internal/naming"
 	"nactor/internal/settings"
 	"nactor/internal/sys/wake"
 )
 
-// batch is what has changed in Java since the previous one. The first has everything.
+// batch is what has changed in Java since the previous one. A batch with the number 0 has everything.
 type batch struct {
 	Number     int
 	Plan       plan
-	Switches   []*backup.Switch  // in the first only
+	Switches   []*backup.Switch  // only with the number 0
 	Registered copies.Registered // likewise
 	Services   []service
-}
-
-// service is the whole state of a service. One that is gone has only its key.
-type service struct {
-	Key       naming.Key
-	Meta      *naming.ServiceMeta
-	Instances []*naming.Instance
+	Fence      fenceOrder
 }
 
 const (
-	// maxCopyAge leaves a second for an instance to reach the coordinator's Java node from another.
-	maxCopyAge = time.Second
-	// maxBatches ends the copy of a server that is too large or too busy for that.
-	maxBatches = 8
+	// listLag is how long Java takes to list a change that it has acknowledged.
+	listLag = time.Second
+	// replicationLag is how long an ephemeral instance takes to reach another Java node.
+	replicationLag = time.Second
+
+	// quickRead is how long the last read before the switch or the fence should take.
+	quickRead = time.Second
+	// maxReads ends the wait for a quick read on a server that is too large or too busy.
+	maxReads = 8
 )
 
 // source is the Java node that is copied, and those that it must not lag behind.
 type source struct {
 	java     *nacosclient.SyncAPI
 	others   map[settings.Peer]*nacosclient.SyncAPI
+	fenced   bool // the copy ends behind a fence
 	switches func(context.Context) (*naming.Switches, error)
 	// registered reads the registrations of the services, as far as Java reveals them.
 	registered func(context.Context, []service) copies.Registered
+	// settingsChanged returns the latest time at which the settings of a service may have changed.
+	settingsChanged func() time.Time
 }
 
-// copy stages batches until the last one is recent.
+// copy stages batches until the last one is recent, and then ends the copy behind the fence.
 func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *batch) error) error {
-	java := s.java
 	p.Began = time.Now()
-	switches, err := s.switches(ctx)
-	if err != nil {
-		return fmt.Errorf("read the switches: %w", err)
-	}
-	list, err := java.Lister(ctx)
+	list, err := s.java.Lister(ctx)
 	if err != nil {
 		return fmt.Errorf("find the namespaces: %w", err)
 	}
-	copied := nacosclient.Lists{}
-	for number := range maxBatches {
-		p.Origin.At = time.Now()
-		b := &batch{Number: number, Plan: p}
-		listed, err := list(ctx)
+	r := &reader{source: s, list: list, plan: p, copied: map[naming.Key]copiedService{}}
+	for reads, isLast := 1, false; !isLast; reads++ {
+		b, _, err := r.next(ctx)
 		if err != nil {
 			return err
 		}
-		if number == 0 {
-			b.Switches = backup.SwitchesOf(switches)
-			if err := s.checkComplete(ctx, listed, list); err != nil {
-				return err
+		took := time.Since(b.Plan.Origin.At)
+		isQuick := b.Number > 0 && took < quickRead
+		isLast = isQuick || reads == maxReads
+		if isLast && s.fenced {
+			if listLag+2*took > fenceLimit { // clients would wait in vain
+				return fmt.Errorf("a read of Java's changes takes %.1f s, so %w", took.Seconds(), errFenceExpired)
 			}
-		}
-		b.Services, err = readChanges(ctx, java, listed, copied)
-		if err != nil {
-			return err
-		}
-		if number == 0 {
-			b.Registered = s.registered(ctx, b.Services)
+			b.Fence = raiseFence
 		}
 		if err := stage(ctx, b); err != nil {
 			return err
 		}
-		if number > 0 && time.Since(p.Origin.At) < maxCopyAge {
-			break
-		}
+	}
+	if !s.fenced {
+		return nil
+	}
+	fenced, cancel := context.WithTimeoutCause(ctx, fenceLimit, errFenceExpired)
+	defer cancel()
+	if err := r.finish(fenced, stage); err != nil {
+		return cmp.Or(context.Cause(fenced), err)
 	}
 	return nil
+}
+
+// finish copies behind the fence until Java has come to rest. A busy Java lists a change later than
+// after listLag, so waiting that long is not enough.
+func (r *reader) finish(ctx context.Context, stage func(context.Context, *batch) error) error {
+	r.isSilenced = true
+	readAt := time.Now()
+	earliestEnd := readAt.Add(listLag)
+	if len(r.others) > 0 {
+		earliestEnd = earliestEnd.Add(replicationLag)
+	}
+	for {
+		if err := wake.Sleep(ctx, time.Until(readAt.Add(listLag))); err != nil {
+			return err
+		}
+		readAt = time.Now()
+		b, wasWritten, err := r.next(ctx)
+		if err != nil {
+			return err
+		}
+		isLast := !wasWritten && !readAt.Before(earliestEnd)
+		if isLast {
+			b.Fence = checkFence
+		}
+		if err := stage(ctx, b); err != nil || isLast {
+			return err
+		}
+	}
 }
 
 type lister = func(context.Context) (nacosclient.Lists, error)
@@ -152,45 +175,6 @@ func instanceSet(lists nacosclient.Lists, name instanceName) map[string]bool {
 		}
 	}
 	return set
-}
-
-// readChanges reads the services in which a listing differs from copied, which it updates.
-func readChanges(ctx context.Context, java *nacosclient.SyncAPI, listed, copied nacosclient.Lists) (changed []service, err error) {
-	var keys []naming.Key
-	for key, list := range listed {
-		if old, known := copied[key]; !known || reconcile.DiffLists(list, old, 0) != 0 {
-			keys = append(keys, key)
-		}
-	}
-	for key := range copied {
-		if _, exists := listed[key]; !exists {
-			keys = append(keys, key)
-		}
-	}
-	for _, key := range keys {
-		delete(copied, key)
-	}
-	for s, err := range java.Services(ctx, keys) {
-		if err != nil {
-			return nil, err
-		}
-		if s.KindsErr != nil {
-			return nil, fmt.Errorf("find the persistent instances of service %s: %w", s.Key, s.KindsErr)
-		}
-		list := s.List()
-		copied[s.Key] = list
-		next := service{Key: s.Key, Instances: list.Instances}
-		if s.Content().Configured() || list.Count == 0 { // otherwise it ends with its instances
-			next.Meta = &s.Meta
-		}
-		changed = append(changed, next)
-	}
-	for _, key := range keys {
-		if _, exists := copied[key]; !exists {
-			changed = append(changed, service{Key: key})
-		}
-	}
-	return changed, nil
 }
 
 // readRegistered returns what applications have registered in some services.

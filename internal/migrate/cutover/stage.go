@@ -33,10 +33,10 @@ type stagedStore struct {
 
 // apply writes a batch to the disk of the member with an index.
 func (s *stagedStore) apply(ctx context.Context, b *batch, member int) error {
-	if b.Number != s.batches {
+	if b.Number != 0 && b.Number != s.batches {
 		return errors.New("a command was restarted during the copy")
 	}
-	s.batches++
+	s.batches = b.Number + 1
 	if b.Number == 0 {
 		if err := s.create(ctx, b, member); err != nil {
 			return fmt.Errorf("create the store: %w", err)
@@ -82,7 +82,7 @@ func (s *stagedStore) apply(ctx context.Context, b *batch, member int) error {
 func (s *stagedStore) create(ctx context.Context, first *batch, member int) (err error) {
 	s.records = map[naming.Key][]naming.Record{}
 	s.instances = map[naming.Key][]byte{}
-	if err := discard(s.home); err != nil {
+	if err := errors.Join(s.close(), discard(s.home)); err != nil {
 		return err
 	}
 	s.store, err = s.storage.Create(ctx, path(s.home, storeDir), Seed{

@@ -20,7 +20,7 @@ const (
 	failed    stance = "failed"    // it has given up; the coordinator no longer decides once it knows
 	lost      stance = "lost"      // it has ended without a final vote; only the others record that
 	switched  stance = "switched"  // the switch is decided, for good
-	closed    stance = "closed"    // in a return with --firewall, clients cannot reach its server
+	closed    stance = "closed"    // in a return, clients cannot reach its server
 	started   stance = "started"   // and its Java node is ready for the services
 	finished  stance = "finished"  // in a return, it has given Java the services
 )

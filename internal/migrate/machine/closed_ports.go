@@ -68,6 +68,15 @@ func FindClosedPorts(home string) *ClosedPorts {
 	return c
 }
 
+// RecordsClosedPorts reports whether a home should have a rule.
+func RecordsClosedPorts(home string) bool {
+	_, err := os.Stat(filepath.Join(home, closedPortsFile))
+	return err == nil
+}
+
+// Intact reports whether the rule keeps clients out now. A flush can leave a rule that is InEffect empty.
+func (c *ClosedPorts) Intact() bool { return c.InEffect && c.Tool.Intact(c.Name) == nil }
+
 // OpenLine returns the shell commands that remove the rule.
 func (c *ClosedPorts) OpenLine() string {
 	if !c.InEffect {

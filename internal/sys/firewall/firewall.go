@@ -1,5 +1,5 @@
 // Package firewall closes TCP ports of this machine, with nft or iptables, as root or by sudo -n. A rule
-// has a table or chain of its own, and only rejects: it never admits what another rule would not.
+// has a table or chain of its own, and only rejects or drops: it never admits what another rule would not.
 package firewall
 
 import (
@@ -39,19 +39,35 @@ const (
 	IPTables Tool = "iptables"
 )
 
-// Find returns a tool with which this user can add a rule. It tries one that matches no packet.
+// Find returns a tool with which this user can add a [Rule] and a [Fence]. It tries some that match no packet.
 func Find(name string) (Tool, error) {
-	trial := Rule{Name: name + "_try", Ports: []Port{{Number: 0, Requests: []string{"GET"}}}}
+	name += "_try"
 	var errs []error
 	for _, t := range []Tool{NFT, IPTables} {
-		err := t.Add(trial)
-		removeErr := t.Remove(trial.Name)
+		err := t.Add(Rule{Name: name, Ports: []Port{{Number: 0, Requests: []string{"GET"}}}})
+		if err == nil {
+			_, err = t.Raise(Fence{Name: name, Except: netip.IPv6Loopback(), Ports: []int{0}}, time.Second)
+		}
+		removeErr := t.Remove(name)
 		if err == nil {
 			return t, removeErr
 		}
 		errs = append(errs, err)
 	}
 	return "", errors.Join(errs...)
+}
+
+// Programs returns the paths that sudo must allow, or nil if no tool is installed.
+func Programs() (paths []string) {
+	if path := locate("nft"); filepath.IsAbs(path) {
+		return []string{path}
+	}
+	for _, f := range families() {
+		if path := locate(f.program); filepath.IsAbs(path) {
+			paths = append(paths, path)
+		}
+	}
+	return paths
 }
 
 // Add adds a rule in the place of any with its name. After an error, a part of it may be in effect.
@@ -65,7 +81,7 @@ func (t Tool) Add(r Rule) error {
 	}
 	for _, f := range families() {
 		for _, args := range iptablesCommands(r, f) {
-			if _, err := run(f.program, strings.Fields("-w "+args)...); err != nil {
+			if _, err := f.run(args); err != nil {
 				return err
 			}
 		}
@@ -73,10 +89,10 @@ func (t Tool) Add(r Rule) error {
 	return nil
 }
 
-// Remove removes a rule, if it exists.
+// Remove removes a rule or a fence, if it exists.
 func (t Tool) Remove(name string) error {
 	var errs []error
-	for _, command := range t.removal(name) {
+	for _, command := range t.removal(name, "INPUT", "OUTPUT") {
 		_, err := run(command[0], command[1:]...)
 		errs = append(errs, err)
 	}
@@ -87,7 +103,7 @@ func (t Tool) Remove(name string) error {
 	return err
 }
 
-// Has reports whether a rule exists.
+// Has reports whether anything is left of a rule.
 func (t Tool) Has(name string) (bool, error) {
 	listings := [][]string{{"nft", "list", "tables"}}
 	if t == IPTables {
@@ -103,6 +119,25 @@ func (t Tool) Has(name string) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// Intact returns an error unless a rule or a fence is as it was added. A reload of the firewall can remove
+// it, or leave its table or chain empty.
+func (t Tool) Intact(name string) error {
+	flushed := fmt.Errorf("the firewall rule %s was flushed, probably by a reload of the firewall", name)
+	if t == NFT {
+		out, err := run("nft", "list", "table", "inet", name)
+		if err == nil && strings.Contains(out, "dport") {
+			return nil
+		}
+		return errors.Join(flushed, err)
+	}
+	for _, f := range families() {
+		if _, err := f.run("-C INPUT -j " + name); err != nil {
+			return errors.Join(flushed, err)
+		}
+	}
+	return nil
 }
 
 // AddLine returns shell commands that add a rule unless it exists, for root or a user with sudo.
@@ -126,7 +161,7 @@ func (t Tool) AddLine(r Rule) string {
 // RemoveLine returns the shell commands with which this user can remove a rule.
 func (t Tool) RemoveLine(name string) string {
 	var all []string
-	for _, command := range t.removal(name) {
+	for _, command := range t.removal(name, "INPUT") {
 		if os.Geteuid() != 0 {
 			command = slices.Insert(command, 0, "sudo")
 		}
@@ -135,36 +170,44 @@ func (t Tool) RemoveLine(name string) string {
 	return strings.Join(all, "; ")
 }
 
-func (t Tool) removal(name string) (commands [][]string) {
+func (t Tool) removal(name string, hooks ...string) (commands [][]string) {
 	if t == NFT {
 		return [][]string{{"nft", "delete", "table", "inet", name}}
 	}
+	var actions []string
+	for _, hook := range hooks {
+		actions = append(actions, "-D "+hook+" -j")
+	}
 	for _, f := range families() {
-		for _, action := range []string{"-D INPUT -j", "-F", "-X"} {
+		for _, action := range append(actions, "-F", "-X") {
 			commands = append(commands, strings.Fields(f.program+" -w "+action+" "+name))
 		}
 	}
 	return commands
 }
 
+// nftAddress matches an address, or all if it is invalid.
+func nftAddress(field string, ip netip.Addr) string {
+	switch {
+	case !ip.IsValid():
+		return ""
+	case ip.Is4():
+		return fmt.Sprintf("ip %s %s ", field, ip)
+	}
+	return fmt.Sprintf("ip6 %s %s ", field, ip)
+}
+
+// nftNewTable empties or creates a table. Only a table that exists can be deleted.
+func nftNewTable(table string) []string {
+	return []string{"add table " + table, "delete table " + table, "add table " + table}
+}
+
 // nftScript returns one transaction.
 func nftScript(r Rule) string {
-	match := func(field string, ip netip.Addr) string {
-		switch {
-		case !ip.IsValid():
-			return ""
-		case ip.Is4():
-			return fmt.Sprintf("ip %s %s ", field, ip)
-		}
-		return fmt.Sprintf("ip6 %s %s ", field, ip)
-	}
 	table := "inet " + r.Name
-	lines := []string{
-		"add table " + table, "delete table " + table, "add table " + table,
-		"add chain " + table + " clients { type filter hook input priority 0; }",
-	}
+	lines := append(nftNewTable(table), "add chain "+table+" clients { type filter hook input priority 0; }")
 	for _, p := range r.Ports {
-		rule := fmt.Sprintf("add rule %s clients %stcp dport %d ", table, match("daddr", r.Host), p.Number)
+		rule := fmt.Sprintf("add rule %s clients %stcp dport %d ", table, nftAddress("daddr", r.Host), p.Number)
 		for _, request := range p.Requests {
 			for _, words := range []int{5, 8} { // the header without and with timestamps
 				lines = append(lines, rule+nftPayload(words, request)+"reject with tcp reset")
@@ -172,7 +215,7 @@ func nftScript(r Rule) string {
 		}
 		for _, ip := range p.Except {
 			if !r.Host.IsValid() || r.Host.Is4() == ip.Is4() {
-				lines = append(lines, rule+match("saddr", ip)+"accept") // other tables still apply
+				lines = append(lines, rule+nftAddress("saddr", ip)+"accept") // other tables still apply
 			}
 		}
 		lines = append(lines, rule+"reject with tcp reset")
@@ -195,6 +238,10 @@ func nftPayload(words int, prefix string) string {
 type family struct {
 	program string
 	has     func(netip.Addr) bool
+}
+
+func (f family) run(args string) (string, error) {
+	return run(f.program, strings.Fields("-w "+args)...)
 }
 
 func families() []family {

@@ -52,7 +52,9 @@ settings that Java has from flags, variables and other files are written to
 conf/application.properties. Whatever has started Java then starts Nactor.
 
 Nacos 2.x or 3.x with an external database: run it on all machines. They wait for each
-other, and switch together once you confirm, with a pause of a few seconds.
+other, and switch together once you confirm, with a pause of a few seconds. A firewall
+rule keeps clients from Java during the last copy, so that no change is lost. That
+needs nft or iptables, as root or by sudo without a password.
 
 Nacos 1.4, or 2.0 in 1.x mode: run it on one machine at a time. Each node is
 unreachable for one to four seconds, while the others serve.
@@ -73,6 +75,7 @@ roll back.`,
 	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd or a supervisor manages it")
 	f.BoolVar(&skipCopy, "skip-copy", false, "continue even if configs and users cannot be read from the last Java node")
 	f.BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\nor a setting, a feature or the way of starting cannot be carried over")
+	addFirewallFlag(c, &together, "changes of the last seconds can be lost")
 	addYesFlag(c, &together)
 	identity.addFlag(c)
 	return c
@@ -136,10 +139,8 @@ func upgradeReturnCommand() *cobra.Command {
 		Long: `Stops Nactor and restarts the Java node that it replaced.
 
 Nacos 2.x or 3.x: run it on all machines. They switch together once you confirm, and
-no server responds until Java has started. Java then receives the persistent
-instances, overrides, service settings and switches. Add --firewall, or calls between
-applications can fail: clients then see Java only once it has all instances. That needs
-root, or sudo without a password.
+a firewall rule keeps clients out until Java has all instances, overrides, service
+settings and switches. That needs nft or iptables, as root or by sudo without a password.
 
 Nacos 1.4: roll back one node at a time, until double write is turned off. Java
 receives all instances and, with embedded storage, the configs and users.
@@ -160,7 +161,7 @@ It is safe to interrupt; run it again to resume.`,
 	f := c.Flags()
 	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type` of the Java node: embedded or external (default: as before)")
-	f.BoolVar(&together.Firewall, "firewall", false, "keep clients out until Java is complete, with nft or iptables (Nacos 2.x and 3.x)")
+	addFirewallFlag(c, &together, "calls between applications can fail")
 	f.StringVar(&o.StopCommand, "stop", "", "`command` that stops such a node; without --restart, Java then runs outside its unit")
 	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd or a supervisor manages it")
 	addYesFlag(c, &together)
@@ -172,6 +173,10 @@ It is safe to interrupt; run it again to resume.`,
 
 func addForceFlag(c *cobra.Command, o *machine.Options) {
 	c.Flags().BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\nor a setting cannot be carried over")
+}
+
+func addFirewallFlag(c *cobra.Command, o *cutover.Options, loss string) {
+	c.Flags().BoolVar(&o.Firewall, "firewall", true, "keep clients from a Nacos 2.x or 3.x during the switch;\nwith --firewall=false, "+loss)
 }
 
 func addYesFlag(c *cobra.Command, o *cutover.Options) {

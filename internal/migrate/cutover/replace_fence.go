@@ -1,0 +1,173 @@
+package cutover
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strconv"
+	"sync"
+	"time"
+
+	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
+	"nactor/internal/sys/firewall"
+)
+
+// No setting of Java stops all writes, so a firewall rule does. It drops packets, because Java would
+// deregister the clients of connections that were reset. It drops responses too, because a busy Java
+// goes on acknowledging the requests that it has queued.
+
+const (
+	// fenceLimit ends the fence of a command that has died. After about 10 s, Java would drop its clients.
+	fenceLimit = 6 * time.Second
+	// fenceReserve is how long the fence must still hold after the last batch, for the decision to arrive.
+	fenceReserve = 500 * time.Millisecond
+)
+
+var errFenceExpired = fmt.Errorf("the last copy did not fit into the %v for which Java's clients may be kept waiting. "+
+	"Choose a quieter moment, or add --firewall=false: then %s", fenceLimit, lossOfReplace)
+
+// fenceOrder is what a machine does with its fence once it has staged a batch.
+type fenceOrder string
+
+const (
+	raiseFence fenceOrder = "raise"
+	checkFence fenceOrder = "check" // the batch is the last, and counts only if the fence has held since it was raised
+)
+
+// fence keeps all but this command from the local Java node. Safe for concurrent use.
+type fence struct {
+	mu    sync.Mutex
+	tool  firewall.Tool
+	rule  firewall.Fence
+	until time.Time // zero unless it was raised
+}
+
+func (f *fence) raise(tool firewall.Tool, rule firewall.Fence) (err error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.tool, f.rule = tool, rule
+	f.until, err = tool.Raise(rule, fenceLimit)
+	return err
+}
+
+// check returns an error unless a fence that was raised has held so far, and will for some more time.
+func (f *fence) check(more time.Duration) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.checkLocked(more)
+}
+
+func (f *fence) checkLocked(more time.Duration) error {
+	if f.until.IsZero() {
+		return nil
+	}
+	if err := f.tool.Intact(f.rule.Name); err != nil {
+		return err
+	}
+	if time.Until(f.until) < more {
+		return errFenceExpired
+	}
+	return nil
+}
+
+// extend gives a machine that knows the decision the time to kill Java. After a gap, check goes on failing.
+func (f *fence) extend() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.until.IsZero() || f.checkLocked(0) != nil {
+		return
+	}
+	until, err := f.tool.Raise(f.rule, fenceLimit)
+	if err == nil && time.Now().Before(f.until) {
+		f.until = until
+	}
+}
+
+// lift removes the rule. If that fails, the rule still expires.
+func (f *fence) lift() {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if !f.until.IsZero() {
+		_ = f.tool.Remove(f.rule.Name)
+		f.until = time.Time{}
+	}
+}
+
+// fences reports whether Java is fenced. Configs need no fence, because both servers use one database.
+func (r *replacement) fences() bool { return r.Firewall && r.hasServices() }
+
+func (r *replacement) checkFirewall(context.Context) error {
+	if !r.fences() {
+		return nil
+	}
+	return r.findFirewall(lossOfReplace)
+}
+
+func (r *replacement) fenceRule() firewall.Fence {
+	ports := []int{r.Config.Port, r.Config.GRPCPort()}
+	hasConsole := naming.ParseNacosVersion(r.version).AtLeast(3, 0) && r.JavaProc.Command.Java().SystemProperty("nacos.deployment.type") != "server"
+	if port, err := strconv.Atoi(cmp.Or(r.Config.Raw.Value("nacos.console.port"), "8080")); hasConsole && err == nil {
+		ports = append(ports, port) // its writes do not pass the other ports
+	}
+	return firewall.Fence{Name: r.ruleName() + "_f", Host: r.ruleHost(), Except: ownSource, Ports: ports}
+}
+
+// obey carries out the order of a batch.
+func (r *replacement) obey(order fenceOrder) error {
+	switch order {
+	case raiseFence:
+		r.pausedAt = time.Now()
+		return r.fence.raise(r.tool, r.fenceRule())
+	case checkFence:
+		return r.fence.check(fenceReserve)
+	}
+	return nil
+}
+
+// clientBehindFence returns a client of the local Java node that the fence admits.
+func (r *replacement) clientBehindFence() *nacosclient.Client {
+	options := r.clientOptions()
+	if r.fences() {
+		const idleConnections = 16
+		options.HTTP = &http.Client{Transport: &http.Transport{
+			MaxIdleConnsPerHost: idleConnections,
+			DialContext:         func(ctx context.Context, _, address string) (net.Conn, error) { return dialAsOwn(ctx, address) },
+		}}
+	}
+	return nacosclient.New(r.Config.Self().String(), options)
+}
+
+// extendFenceAtDecision does so at once, because a machine that hangs delays the steps of the others by seconds.
+func (r *replacement) extendFenceAtDecision(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	isDecided := func() bool {
+		do, _ := r.next(r.peers.all())
+		return do == follow
+	}
+	var watcher sync.WaitGroup
+	watcher.Go(func() {
+		_ = r.peers.changed.WaitUntil(ctx, isDecided) // stop may overtake the decision
+		if isDecided() {
+			r.fence.extend()
+		}
+	})
+	return func() {
+		cancel()
+		watcher.Wait()
+	}
+}
+
+// killJava kills Java behind the fence. If the fence has failed since the decision, a standalone server stays
+// with Java. A member of a cluster must follow the others, and so can only report that.
+func (r *replacement) killJava(pid int) error {
+	r.breach = r.fence.check(0)
+	if r.breach != nil && len(r.peers.members) == 1 {
+		return errors.Join(fmt.Errorf("the switch is called off, and Java serves: %w", r.breach), r.stepBack())
+	}
+	r.killedAt = time.Now()
+	return r.Kill(pid)
+}
