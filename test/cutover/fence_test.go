@@ -5,6 +5,7 @@ package cutover
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"net/http"
 	"os/exec"
 	"slices"
@@ -28,7 +29,7 @@ func testWritesUpToTheSwitch(c *cluster) {
 	for i, n := range c.nodes {
 		writers.Go(func() {
 			api := c.client(n).SyncAPI("2.5.1")
-			for port := 1; wake.Sleep(ctx, 10*time.Millisecond) == nil; port++ {
+			for port := 1; wake.Sleep(ctx, 100*time.Millisecond) == nil; port++ {
 				in := &naming.Instance{IP: fmt.Sprint("127.0.1.", 1+i), Port: port, Cluster: "DEFAULT", Weight: 1, Enabled: true}
 				if api.WriteInstance(ctx, http.MethodPost, key, in) == nil {
 					acknowledged[i] = append(acknowledged[i], in)
@@ -62,9 +63,10 @@ func testWritesUpToTheSwitch(c *cluster) {
 // tableOf returns the nft table of a node's fence or rule, or "".
 func tableOf(n *javatest.Node) string {
 	out, _ := exec.Command("nft", "list", "tables").Output() // an error shows as none
-	_, port, _ := strings.Cut(n.Addr, ":")
+	ip, port, _ := strings.Cut(n.Addr, ":")
+	prefix := fmt.Sprintf("nactor_%s_%08x", port, crc32.ChecksumIEEE([]byte(ip)))
 	for _, name := range strings.Fields(string(out)) {
-		if strings.HasPrefix(name, "nactor_"+port+"_") && !strings.HasSuffix(name, "_try") {
+		if strings.HasPrefix(name, prefix) && !strings.HasSuffix(name, "_try") {
 			return name
 		}
 	}
