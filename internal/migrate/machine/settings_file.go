@@ -126,7 +126,9 @@ func restoreSettings(home string) error {
 	if running, _ := FindJava(home); running != nil {
 		c = running.Command
 	}
-	if c.Java().NeedsChanges(home) {
+	java := c.Java()
+	java.Version = c.jarVersion() // it needs no line for one of its own defaults
+	if java.NeedsChanges(home) {
 		return nil
 	}
 	f, err := openSettings(home)
