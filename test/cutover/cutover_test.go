@@ -38,6 +38,7 @@ func TestCutover(t *testing.T) {
 		{"login of Nacos 3", 1, testManagementLogin},
 		{"inferred overrides", 1, testInferredOverrides},
 		{"own values of applications", 1, testOwnValues},
+		{"old rows of Nacos 3", 1, testOldRows},
 		{"fingerprints of Nacos 3.3", 1, testFingerprints},
 		{"refusals", 1, testRefusals},
 		{"disagreements", 3, testDisagreements},

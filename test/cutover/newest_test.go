@@ -33,6 +33,15 @@ func testOwnValues(c *cluster) {
 	c.expect(http.MethodGet, "/v1/ns/instance/list?serviceName=shop", http.StatusOK, `"port":7001`)
 }
 
+// Nacos 3.3 has deleted a config, and left the row that an earlier Nacos 3 had kept for older versions.
+func testOldRows(c *cluster) {
+	c.database.Exec(c.t, "DELETE FROM config_info", "DELETE FROM config_info_gray", "INSERT INTO config_info (data_id, group_id, tenant_id, content, src_user) "+
+		"VALUES ('gone', 'g', '', 'old', 'nacos_namespace_migrate')")
+	c.configure("nacos.config.namespace.compatible.mode=false")
+	c.start().replace()
+	c.expect(http.MethodGet, "/v1/cs/configs?dataId=gone&group=g", http.StatusNotFound, "")
+}
+
 func testFingerprints(c *cluster) {
 	const key, password = "YSBuZXcga2V5IHRoYXQgb25seSB0aGlzIHRlc3QgZXZlciB1c2Vz", "a-made-up-one"
 	c.database.Exec(c.t, "UPDATE users SET password = '"+authtest.User(c.t, "nacos", password).Hash+"'")
