@@ -57,9 +57,10 @@ func (c *command) findFirewall(loss string) (err error) {
 		return nil
 	}
 	return machine.Usagef("this command keeps clients from Java with a firewall rule, and cannot add one:\n%w\n%s\nOr add --firewall=false on all machines: then %s",
-		err, firewallAdvice(os.Geteuid(), firewall.Programs()), loss)
+		err, firewallAdvice(os.Geteuid(), firewall.Denied()), loss)
 }
 
+// firewallAdvice says how a user gets a tool, of which some programs may be installed but denied.
 func firewallAdvice(uid int, programs []string) string {
 	const install = "Install nftables."
 	switch {

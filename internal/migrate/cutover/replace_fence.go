@@ -43,14 +43,15 @@ type fence struct {
 	mu    sync.Mutex
 	tool  firewall.Tool
 	rule  firewall.Fence
-	until time.Time // zero unless it was raised
+	until time.Time // zero unless the rule may exist
 }
 
-func (f *fence) raise(tool firewall.Tool, rule firewall.Fence) (err error) {
+func (f *fence) raise(tool firewall.Tool, rule firewall.Fence) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.tool, f.rule = tool, rule
-	f.until, err = tool.Raise(rule, fenceLimit)
+	until, err := tool.Raise(rule, fenceLimit)
+	f.until = cmp.Or(until, time.Now()) // after an error, a part of the rule may be left
 	return err
 }
 
@@ -58,10 +59,6 @@ func (f *fence) raise(tool firewall.Tool, rule firewall.Fence) (err error) {
 func (f *fence) check(more time.Duration) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.checkLocked(more)
-}
-
-func (f *fence) checkLocked(more time.Duration) error {
 	if f.until.IsZero() {
 		return nil
 	}
@@ -78,10 +75,10 @@ func (f *fence) checkLocked(more time.Duration) error {
 func (f *fence) extend() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.until.IsZero() || f.checkLocked(0) != nil {
+	if f.until.IsZero() || time.Now().After(f.until) {
 		return
 	}
-	until, err := f.tool.Raise(f.rule, fenceLimit)
+	until, err := f.tool.Extend(f.rule, fenceLimit)
 	if err == nil && time.Now().Before(f.until) {
 		f.until = until
 	}

@@ -137,13 +137,10 @@ func restoreJobs(ctx context.Context, java javaCluster, keys iter.Seq[naming.Key
 				listings[key.Namespace] = append(listings[key.Namespace], lists)
 			}
 		}
-		var present []*naming.Instance
-		for i, lists := range listings[key.Namespace] {
-			if i == 0 {
-				present = old
-			}
+		present := slices.Clone(old)
+		for _, lists := range listings[key.Namespace] {
 			listed := indexOf(lists[key].Instances)
-			present = slices.DeleteFunc(slices.Clone(present), func(in *naming.Instance) bool { return !listed.has(in) })
+			present = slices.DeleteFunc(present, func(in *naming.Instance) bool { return !listed.has(in) })
 		}
 		if len(old) > 0 && !isPersistent(key, before, after) {
 			s.removeService(java.nodes, old)
@@ -166,10 +163,10 @@ func indexOf(instances []*naming.Instance) index {
 	return all
 }
 
-// has reports whether an instance is there with the same values. Java checks its health anew.
+// has reports whether an instance is there with the same values. Health counts, because the checks may be off.
 func (x index) has(in *naming.Instance) bool {
 	found := x[in.Addr()]
-	return found != nil && found.SameAttributes(in)
+	return found != nil && found.SameAttributes(in) && found.Healthy == in.Healthy
 }
 
 func switchJobs(java *nacosclient.SyncAPI, before, after *naming.Switches) (jobs []*job) {
@@ -238,7 +235,7 @@ func hostOf(in *naming.Instance) naming.Addr { return naming.Addr{IP: in.IP, Por
 func (s *serviceJob) restore(saved naming.Saved, old []*naming.Instance, present index) {
 	ephemeral := len(saved.Instances)+len(old) == 0
 	if ephemeral && (saved.Meta != nil || len(saved.Overrides) > 0) {
-		s.write(http.MethodPost, placeholder)
+		s.setUp = func(ctx context.Context) error { return s.java.WriteInstance(ctx, http.MethodPost, s.key, placeholder) }
 		defer s.write(http.MethodDelete, placeholder)
 	}
 	all := registrations(saved)

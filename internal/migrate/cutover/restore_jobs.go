@@ -21,8 +21,17 @@ type request func(context.Context) error
 // job is a sequence of steps. The requests of a step are sent at the same time, each until it succeeds.
 type job struct {
 	name  string
+	setUp request     // precedes each attempt, because its effect expires; may be nil
 	steps [][]request // those that are left
 	err   error       // of the last failed request
+}
+
+// fail records an error, unless that of a canceled request would hide the cause.
+func (j *job) fail(ctx context.Context, err error) error {
+	if j.err == nil || ctx.Err() == nil {
+		j.err = err
+	}
+	return err
 }
 
 // add appends a step.
@@ -79,6 +88,11 @@ type sender struct {
 
 // run runs a job up to a step that fails, of which it leaves the requests that have not succeeded.
 func (s *sender) run(ctx context.Context, j *job) error {
+	if j.setUp != nil && len(j.steps) > 0 {
+		if err := s.send(ctx, j.setUp); err != nil {
+			return j.fail(ctx, err)
+		}
+	}
 	for ; len(j.steps) > 0; j.steps = j.steps[1:] {
 		var group errgroup.Group
 		group.SetLimit(restoreConcurrency)
@@ -93,15 +107,13 @@ func (s *sender) run(ctx context.Context, j *job) error {
 					return err
 				}
 				j.steps[0][i] = nil
+				progress.Report(ctx, "writing to Java", int(s.done.Add(1)), s.total)
 				return nil
 			})
 		}
 		if err := group.Wait(); err != nil {
 			j.steps[0] = slices.DeleteFunc(j.steps[0], func(r request) bool { return r == nil })
-			if j.err == nil || ctx.Err() == nil { // the error of a canceled request hides the cause
-				j.err = err
-			}
-			return err
+			return j.fail(ctx, err)
 		}
 	}
 	return nil
@@ -110,15 +122,11 @@ func (s *sender) run(ctx context.Context, j *job) error {
 func (s *sender) send(ctx context.Context, send request) error {
 	patience, cancel := context.WithTimeout(ctx, restorePatience)
 	defer cancel()
-	err := wake.Retry(patience, restoreRetry, func() error {
+	return wake.Retry(patience, restoreRetry, func() error {
 		if err := s.inFlight.Acquire(ctx, 1); err != nil {
 			return context.Cause(ctx)
 		}
 		defer s.inFlight.Release(1)
 		return send(ctx)
 	})
-	if err == nil {
-		progress.Report(ctx, "writing to Java", int(s.done.Add(1)), s.total)
-	}
-	return err
 }

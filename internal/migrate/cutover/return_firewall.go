@@ -220,6 +220,9 @@ func (r *rollback) openPorts(ctx context.Context) (string, error) {
 		}
 	}
 	r.stopGuard()
+	if r.flushedAt != nil { // the guard may have added the rule just before the operator removed its record
+		_ = r.tool.Remove(r.ruleName()) // OpenPorts reports a recorded rule that stays
+	}
 	r.openedAt = time.Now()
 	return "clients can connect", machine.OpenPorts(r.Home)
 }

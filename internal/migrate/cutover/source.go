@@ -29,8 +29,8 @@ type batch struct {
 const (
 	// listLag is how long Java takes to list a change that it has acknowledged.
 	listLag = time.Second
-	// replicationLag is how long an ephemeral instance takes to reach another Java node.
-	replicationLag = time.Second
+	// maxListLag is how long a busy Java may take, or one that gets an ephemeral instance from another node.
+	maxListLag = 2500 * time.Millisecond
 
 	// quickRead is how long the last read before the switch or the fence should take.
 	quickRead = time.Second
@@ -67,10 +67,11 @@ func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *b
 		isQuick := b.Number > 0 && took < quickRead
 		isLast = isQuick || reads == maxReads
 		if isLast && s.fenced {
-			if listLag+2*took > fenceLimit { // clients would wait in vain
+			if maxListLag+took > fenceLimit-fenceReserve { // clients would wait in vain
 				return fmt.Errorf("a read of Java's changes takes %.1f s, so %w", took.Seconds(), errFenceExpired)
 			}
 			b.Fence = raiseFence
+			r.fencedAt = time.Now()
 		}
 		if err := stage(ctx, b); err != nil {
 			return err
@@ -87,30 +88,29 @@ func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *b
 	return nil
 }
 
-// finish copies behind the fence until Java has come to rest. A busy Java lists a change later than
-// after listLag, so waiting that long is not enough.
+// finish copies behind the fence until maxListLag has passed, and a read finds nothing written since the read before.
 func (r *reader) finish(ctx context.Context, stage func(context.Context, *batch) error) error {
-	r.isSilenced = true
-	readAt := time.Now()
-	earliestEnd := readAt.Add(listLag)
-	if len(r.others) > 0 {
-		earliestEnd = earliestEnd.Add(replicationLag)
-	}
+	earliestEnd := time.Now().Add(maxListLag)
+	next := time.Now().Add(maxListLag % listLag)
 	for {
-		if err := wake.Sleep(ctx, time.Until(readAt.Add(listLag))); err != nil {
+		if err := wake.Sleep(ctx, time.Until(next)); err != nil {
 			return err
 		}
-		readAt = time.Now()
+		began := time.Now()
 		b, wasWritten, err := r.next(ctx)
 		if err != nil {
 			return err
 		}
-		isLast := !wasWritten && !readAt.Before(earliestEnd)
+		isLast := !wasWritten && !began.Before(earliestEnd)
 		if isLast {
 			b.Fence = checkFence
 		}
 		if err := stage(ctx, b); err != nil || isLast {
 			return err
+		}
+		next = began.Add(listLag)
+		if wouldDelayLast := time.Until(earliestEnd) < time.Since(began); wouldDelayLast && next.Before(earliestEnd) {
+			next = earliestEnd
 		}
 	}
 }

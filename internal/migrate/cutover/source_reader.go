@@ -38,9 +38,9 @@ type copiedService struct {
 // reader turns the changes of a source into batches.
 type reader struct {
 	source
-	list       lister
-	plan       plan
-	isSilenced bool // the fence keeps heartbeats from Java
+	list     lister
+	plan     plan
+	fencedAt time.Time // zero until then
 
 	batches       int // since the last one that had everything
 	copied        map[naming.Key]copiedService
@@ -118,8 +118,8 @@ func (r *reader) readChanges(ctx context.Context, listed nacosclient.Lists) (cha
 		}
 		list := s.List()
 		next := service{Key: s.Key, Instances: list.Instances}
-		if r.isSilenced {
-			next.Instances = withSilenced(next.Instances, r.copied[s.Key].Instances)
+		if !r.fencedAt.IsZero() {
+			next.Instances = withSilenced(next.Instances, r.copied[s.Key].Instances, time.Since(r.fencedAt))
 		}
 		if s.Content().Configured() || len(next.Instances) == 0 { // otherwise it ends with its instances
 			next.Meta = &s.Meta
@@ -142,12 +142,12 @@ func (r *reader) readChanges(ctx context.Context, listed nacosclient.Lists) (cha
 	return changed, wasWritten, nil
 }
 
-// withSilenced keeps the earlier instances whose heartbeat timeouts are so short that the fence itself may
-// have made Java remove them, or mark them as unhealthy.
-func withSilenced(listed, earlier []*naming.Instance) []*naming.Instance {
+// withSilenced keeps the earlier instances whose heartbeat timeouts are so short that the time behind the
+// fence may have made Java remove them, or mark them as unhealthy.
+func withSilenced(listed, earlier []*naming.Instance, fenced time.Duration) []*naming.Instance {
 	all := slices.Clone(listed)
 	for _, in := range earlier {
-		silence := fenceLimit + cmp.Or(naming.BeatInterval(in.Metadata), naming.DefaultBeatInterval)
+		silence := fenced + cmp.Or(naming.BeatInterval(in.Metadata), naming.DefaultBeatInterval)
 		if !in.Ephemeral || min(naming.BeatTimeout(in.Metadata), naming.DeleteTimeout(in.Metadata)) > silence {
 			continue
 		}

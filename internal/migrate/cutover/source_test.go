@@ -65,13 +65,15 @@ func TestLastBatchHasWhatJavaListsLate(t *testing.T) {
 	const shortTimeouts = `&metadata={"preserved.heart.beat.interval":"1000","preserved.heart.beat.timeout":"3000"}`
 	synctest.Test(t, func(t *testing.T) {
 		java := simulate(t, "POST /instance serviceName=db&ephemeral=false&ip=127.0.0.1&port=1",
-			"POST /instance serviceName=quick&ip=127.0.0.1&port=2"+shortTimeouts, "POST /instance serviceName=leaves&ip=127.0.0.1&port=3")
+			"POST /instance serviceName=quick&ip=127.0.0.1&port=2"+shortTimeouts, "POST /instance serviceName=quick&ip=127.0.0.1&port=4"+shortTimeouts,
+			"POST /instance serviceName=leaves&ip=127.0.0.1&port=3")
 		var changed time.Time
 		last, services, err := copyOf(t, java, func() time.Time { return changed }, func() {
 			changed = time.Now()
-			java.send("PUT /service serviceName=db&protectThreshold=0.5", "DELETE /instance serviceName=quick&ip=127.0.0.1&port=2")
-			time.AfterFunc(1500*time.Millisecond, func() { java.send("DELETE /instance serviceName=leaves&ip=127.0.0.1&port=3") })
-			time.AfterFunc(2500*time.Millisecond, func() { java.send("PUT /operator/switches entry=check&value=false") })
+			java.send("PUT /service serviceName=db&protectThreshold=0.5", "DELETE /instance serviceName=quick&ip=127.0.0.1&port=4")
+			time.AfterFunc(2100*time.Millisecond, func() { java.send("DELETE /instance serviceName=quick&ip=127.0.0.1&port=2") })
+			time.AfterFunc(2200*time.Millisecond, func() { java.send("DELETE /instance serviceName=leaves&ip=127.0.0.1&port=3") })
+			time.AfterFunc(3200*time.Millisecond, func() { java.send("PUT /operator/switches entry=check&value=false") })
 		})
 		if err != nil || last.Fence != checkFence {
 			t.Fatalf("got %v, and the last batch %+v", err, last)

@@ -18,24 +18,39 @@ type Fence struct {
 }
 
 // Raise makes a fence hold for at most a whole number of seconds from now, and returns when it can expire
-// at the earliest. It extends a fence of that name without a gap. [Tool.Remove] removes the fence.
+// at the earliest. [Tool.Remove] removes the fence.
 func (t Tool) Raise(f Fence, limit time.Duration) (until time.Time, err error) {
-	now := time.Now()
 	if t == NFT {
+		until = time.Now().Add(limit)
 		_, err := run("nft", f.nftScript(limit))
-		return now.Add(limit), err
+		return until, err
 	}
-	until = now.Add(limit - time.Duration(now.Nanosecond())) // iptables counts whole seconds
+	if isLeftOver, _ := t.Has(f.Name); isLeftOver {
+		_ = t.Remove(f.Name) // the next command fails then
+	}
 	for _, family := range families() {
-		if err := f.addToIPTables(family, until); err != nil {
-			return until, err
+		for _, action := range []string{"-N", "-I INPUT -j", "-I OUTPUT -j"} {
+			if _, err := family.run(action + " " + f.Name); err != nil {
+				return until, err
+			}
 		}
 	}
-	return until, nil
+	return f.appendToChains(limit)
+}
+
+// Extend is [Tool.Raise] for a fence that holds. It leaves no gap, and does not repair a flushed fence.
+func (t Tool) Extend(f Fence, limit time.Duration) (until time.Time, err error) {
+	if t == IPTables {
+		return f.appendToChains(limit)
+	}
+	if err := t.Intact(f.Name); err != nil {
+		return until, err
+	}
+	return t.Raise(f, limit)
 }
 
 // directions names the fields of the packets that a fence drops.
-var directions = []struct{ hook, local, remote string }{{"input", "d", "s"}, {"output", "s", "d"}}
+var directions = []struct{ hook, localEnd, local, remote string }{{"input", "dst", "d", "s"}, {"output", "src", "s", "d"}}
 
 func (f Fence) portList() string {
 	var ports []string
@@ -61,31 +76,27 @@ func (f Fence) nftScript(limit time.Duration) string {
 	return strings.Join(lines, "; ")
 }
 
-func (f Fence) addToIPTables(family family, until time.Time) error {
-	_, _ = family.run("-N " + f.Name) // it may exist
-	for _, d := range directions {
-		// Both hooks jump to one chain, which therefore must not match the same ports of other machines.
-		side := map[string]string{"d": "dst", "s": "src"}[d.local]
-		match := fmt.Sprintf("-p tcp -m multiport --%sports %s -m addrtype --%s-type LOCAL", d.local, f.portList(), side)
-		if family.has(f.Host) {
-			match += fmt.Sprintf(" -%s %s", d.local, f.Host)
-		}
-		if family.has(f.Except) {
-			match += fmt.Sprintf(" ! -%s %s", d.remote, f.Except)
-		}
-		if applies := !f.Host.IsValid() || family.has(f.Host); applies {
-			lastSecond := until.Add(-time.Second).UTC().Format("2006-01-02T15:04:05")
-			if _, err := family.run(fmt.Sprintf("-A %s %s -m time --datestop %s -j DROP", f.Name, match, lastSecond)); err != nil {
-				return err
-			}
-		}
-		jump := strings.ToUpper(d.hook) + " -j " + f.Name
-		if _, err := family.run("-C " + jump); err == nil {
+func (f Fence) appendToChains(limit time.Duration) (until time.Time, err error) {
+	now := time.Now()
+	until = now.Add(limit - time.Duration(now.Nanosecond())) // iptables counts whole seconds
+	lastSecond := until.Add(-time.Second).UTC().Format("2006-01-02T15:04:05")
+	for _, family := range families() {
+		if f.Host.IsValid() && !family.has(f.Host) {
 			continue
 		}
-		if _, err := family.run("-I " + jump); err != nil {
-			return err
+		for _, d := range directions {
+			// Both hooks jump to one chain, which therefore must not match the same ports of other machines.
+			match := fmt.Sprintf("-p tcp -m multiport --%sports %s -m addrtype --%s-type LOCAL", d.local, f.portList(), d.localEnd)
+			if f.Host.IsValid() {
+				match += fmt.Sprintf(" -%s %s", d.local, f.Host)
+			}
+			if family.has(f.Except) {
+				match += fmt.Sprintf(" ! -%s %s", d.remote, f.Except)
+			}
+			if _, err := family.run(fmt.Sprintf("-A %s %s -m time --datestop %s -j DROP", f.Name, match, lastSecond)); err != nil {
+				return until, err
+			}
 		}
 	}
-	return nil
+	return until, nil
 }

@@ -52,7 +52,7 @@ func TestFence(t *testing.T) {
 		own, others := connect("127.0.0.9", "127.0.0.1"), append(connect("127.0.0.1", "127.0.0.1"), connect("::1", "::1")...)
 		_, err := tool.Raise(fence, 2*time.Second)
 		must(err)
-		until, err := tool.Raise(fence, 4*time.Second)
+		until, err := tool.Extend(fence, 4*time.Second)
 		must(errors.Join(err, tool.Intact(fence.Name)))
 		send(append(own, others...))
 		must(errors.Join(receive(own[0], proctest.Timeout), receive(own[1], proctest.Timeout)))

@@ -57,17 +57,18 @@ func Find(name string) (Tool, error) {
 	return "", errors.Join(errs...)
 }
 
-// Programs returns the paths that sudo must allow, or nil if no tool is installed.
-func Programs() (paths []string) {
-	if path := locate("nft"); filepath.IsAbs(path) {
-		return []string{path}
-	}
-	for _, f := range families() {
-		if path := locate(f.program); filepath.IsAbs(path) {
-			paths = append(paths, path)
+// Denied returns the programs of the first installed tool that this user may not run, or nil.
+func Denied() (paths []string) {
+	for _, t := range []Tool{NFT, IPTables} {
+		paths = nil
+		for _, command := range t.listings() {
+			paths = append(paths, locate(command[0]))
+		}
+		if _, err := t.Has(""); err != nil && filepath.IsAbs(paths[0]) {
+			return paths
 		}
 	}
-	return paths
+	return nil
 }
 
 // Add adds a rule in the place of any with its name. After an error, a part of it may be in effect.
@@ -105,20 +106,23 @@ func (t Tool) Remove(name string) error {
 
 // Has reports whether anything is left of a rule.
 func (t Tool) Has(name string) (bool, error) {
-	listings := [][]string{{"nft", "list", "tables"}}
-	if t == IPTables {
-		listings = nil
-		for _, f := range families() {
-			listings = append(listings, []string{f.program, "-w", "-S"})
-		}
-	}
-	for _, command := range listings {
+	for _, command := range t.listings() {
 		out, err := run(command[0], command[1:]...)
 		if err != nil || slices.Contains(strings.Fields(out), name) {
 			return err == nil, err
 		}
 	}
 	return false, nil
+}
+
+func (t Tool) listings() (commands [][]string) {
+	if t == NFT {
+		return [][]string{{"nft", "list", "tables"}}
+	}
+	for _, f := range families() {
+		commands = append(commands, []string{f.program, "-w", "-S"})
+	}
+	return commands
 }
 
 // Intact returns an error unless a rule or a fence is as it was added. A reload of the firewall can remove
