@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/base64"
+	"strconv"
 	"strings"
 
 	"github.com/valyala/fasthttp"
@@ -53,7 +54,7 @@ func (r *request) listTargets() error {
 		readable++
 		if v := r.s.cfg.Reader.View(key); v != nil {
 			for _, in := range v.Instances {
-				out = append(out, targetOf(in))
+				out = append(out, targetOf(key, in))
 			}
 		}
 	}
@@ -65,12 +66,18 @@ func (r *request) listTargets() error {
 	return r.marshal(out)
 }
 
-func targetOf(in *naming.Instance) target {
+// targetOf sets the __meta_ labels last, so that no metadata key replaces them.
+func targetOf(key naming.Key, in *naming.Instance) target {
 	t := target{[]string{ipaddr.JoinHostPort(in.IP, in.Port)}, map[string]string{}}
 	for _, p := range in.Metadata {
 		t.Labels[labelOf(p.Key)] = p.Value
 	}
 	t.Labels["__meta_clusterName"] = in.Cluster
+	t.Labels["__meta_nacos_namespace"] = key.Namespace
+	t.Labels["__meta_nacos_group"] = key.Group
+	t.Labels["__meta_nacos_service"] = key.Name
+	t.Labels["__meta_nacos_healthy"] = strconv.FormatBool(in.Healthy)
+	t.Labels["__meta_nacos_enabled"] = strconv.FormatBool(in.Enabled)
 	return t
 }
 

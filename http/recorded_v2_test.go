@@ -273,7 +273,7 @@ func canonical(v any) string {
 	case map[string]any:
 		var list []string
 		for k, x := range v {
-			if ignoredFields[k] == "" {
+			if ignoredFields[k] == "" && !strings.HasPrefix(k, "__meta_nacos_") { // Nacos lacks these labels
 				list = append(list, strconv.Quote(k)+":"+canonical(x))
 			}
 		}

@@ -6473,7 +6473,10 @@ paths:
       operationId: listTargets
       tags: [targets]
       summary: 'All instances, as Prometheus discovers targets over HTTP (`http_sd_configs`).'
-      description: With authentication enabled, lists only instances that the caller may read. Authenticate with `basic_auth` or a token.
+      description: >-
+        Each target has its instance's metadata as labels, and also `__meta_nacos_namespace`, `__meta_nacos_group`, `__meta_nacos_service`,
+        `__meta_clusterName`, `__meta_nacos_healthy` and `__meta_nacos_enabled`. The last two are `true` or `false`.
+        With authentication enabled, lists only instances that the caller may read. Authenticate with `basic_auth` or a token.
       responses:
         '200':
           description: Success.
