@@ -12,7 +12,7 @@ import (
 type pacedConn struct {
 	net.Conn
 	reads, writes slidingDeadline
-	read          int  // bytes since the last full chunk
+	read, written int  // bytes since the last full chunk
 	smallBuffer   bool // the kernel's send buffer has been reduced
 	writing       atomic.Bool
 	peeked        []byte // what awaitHangup has read
@@ -70,7 +70,7 @@ func (c *pacedConn) SetReadDeadline(t time.Time) error {
 
 // SetWriteDeadline implements [net.Conn].
 func (c *pacedConn) SetWriteDeadline(t time.Time) error {
-	c.writes.end = t
+	c.writes.end, c.written = t, 0
 	return nil
 }
 
@@ -104,7 +104,7 @@ func (c *pacedConn) Write(b []byte) (written int, err error) {
 	}
 	c.writing.Store(true)
 	defer c.writing.Store(false)
-	if len(b) > chunkSize && !c.smallBuffer {
+	if c.written+len(b) >= chunkSize && !c.smallBuffer {
 		c.smallBuffer = true
 		shrinkSendBuffer(c.Conn)
 	}
@@ -114,10 +114,13 @@ func (c *pacedConn) Write(b []byte) (written int, err error) {
 		}
 		n, err := c.Conn.Write(b[:min(len(b), chunkSize)])
 		written += n
+		if c.written += n; c.written >= chunkSize { // also over the many writes of a streamed body
+			c.written -= chunkSize
+			c.writes.extend()
+		}
 		if b = b[n:]; err != nil || len(b) == 0 {
 			return written, err
 		}
-		c.writes.extend()
 	}
 }
 

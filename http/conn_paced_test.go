@@ -14,13 +14,16 @@ func TestPaced(t *testing.T) { synctest.Test(t, testPaced) }
 
 func testPaced(t *testing.T) {
 	const timeout, chunks = 5 * time.Second, 6
-	for _, write := range []bool{false, true} {
+	for _, tt := range []struct {
+		write bool
+		size  int // of each call
+	}{{false, 2 * chunks * chunkSize}, {true, 2 * chunks * chunkSize}, {true, chunkSize / 4}} {
 		local, remote := net.Pipe()
 		defer local.Close()
 		c := &pacedConn{Conn: local, reads: slidingDeadline{timeout: timeout}, writes: slidingDeadline{timeout: timeout}}
 		transfer, setDeadline := c.Read, c.SetReadDeadline
 		peerTransfer := remote.Write
-		if write {
+		if tt.write {
 			transfer, setDeadline, peerTransfer = c.Write, c.SetWriteDeadline, remote.Read
 		}
 		if err := setDeadline(time.Now().Add(timeout)); err != nil {
@@ -38,7 +41,7 @@ func testPaced(t *testing.T) {
 				}
 			}
 		}()
-		total, buffer := 0, make([]byte, 2*chunks*chunkSize)
+		total, buffer := 0, make([]byte, tt.size)
 		for {
 			n, err := transfer(buffer)
 			total += n
@@ -50,7 +53,7 @@ func testPaced(t *testing.T) {
 			}
 		}
 		if total != chunks*chunkSize {
-			t.Errorf("write %t: %d bytes transferred, want %d", write, total, chunks*chunkSize)
+			t.Errorf("%+v: %d bytes transferred, want %d", tt, total, chunks*chunkSize)
 		}
 	}
 }

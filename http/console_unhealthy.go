@@ -149,6 +149,9 @@ func (r *request) listServiceHealth() error {
 	no, size := r.page(1, 20)
 	lost := r.s.outages()
 	page, total, err := r.catalogPage(no, size, false, lost)
+	if err == nil {
+		err = r.reservePage(len(page))
+	}
 	if err != nil {
 		return err
 	}

@@ -68,7 +68,10 @@ func (r *request) catalogInstances() error {
 		slices.SortStableFunc(list, func(a, b *naming.Instance) int { return ipaddr.Compare(a.IP, b.IP) })
 		return r.listWithOverrides(v, pageOf(list, no, size), len(list))
 	}
-	r.json(wire.AppendCatalogInstances(r.begin(), "list", key, pageOf(list, no, size), len(list), r.usesV1Model()))
+	v1 := r.usesV1Model()
+	r.stream(func(b []byte, flush wire.Flush) []byte {
+		return wire.AppendCatalogInstances(b, flush, "list", key, pageOf(list, no, size), len(list), v1)
+	})
 	return nil
 }
 
@@ -96,11 +99,13 @@ func (r *request) catalogServices() error {
 	if err != nil {
 		return err
 	}
-	if details {
-		r.json(wire.AppendCatalogDetails(r.begin(), page, r.usesV1Model()))
-	} else {
-		r.json(wire.AppendCatalogServices(r.begin(), page, total, r.usesV1Model()))
-	}
+	v1 := r.usesV1Model()
+	r.stream(func(b []byte, flush wire.Flush) []byte {
+		if details {
+			return wire.AppendCatalogDetails(b, flush, page, v1)
+		}
+		return wire.AppendCatalogServices(b, flush, page, total, v1)
+	})
 	return nil
 }
 
@@ -146,9 +151,6 @@ func (r *request) catalogPage(no, size int, details bool, lost outages) (page []
 			found = r.s.sortWorstFirst(found, lost)
 		}
 		keys, total = naming.PageOf(found, no, size)
-	}
-	if err := r.reservePage(len(keys)); err != nil {
-		return nil, 0, err
 	}
 	for _, k := range keys {
 		if v := r.s.viewOrLost(k, lost); v != nil {

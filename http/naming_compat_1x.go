@@ -66,7 +66,7 @@ func (r *request) list142(key naming.Key, v *naming.View, q wire.Query) error {
 			}
 		}
 	}
-	r.jsonList(wire.AppendList142(r.begin(), key, v, wire.Query142{Query: q, Grouped: r.isJavaClient(), Env: env}), q.Gap)
+	r.jsonList(wire.AppendList142(r.begin(), key, v, wire.Query142{Query: q, Grouped: r.isJavaClient(), Env: env}), q)
 	return nil
 }
 

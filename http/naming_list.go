@@ -38,14 +38,14 @@ func (r *request) listInstances() error {
 		cache = sw.DefaultCacheMillis // 2.0 uses one value for all clients
 	}
 	v, q := r.consume(key), wire.Query{Clusters: clusters, HealthyOnly: healthyOnly, CacheMillis: cache, Now: time.Now()}
-	q.Gap = r.gzipGap()
+	q.Gap = &r.gap
 	switch {
 	case r.emulates142():
 		return r.list142(key, v, q)
 	case by1X:
-		r.jsonList(wire.AppendListV1(r.begin(), key, v, q), q.Gap)
+		r.jsonList(wire.AppendListV1(r.begin(), key, v, q), q)
 	default:
-		r.jsonList(wire.AppendList(r.begin(), key, v, q), q.Gap)
+		r.jsonList(wire.AppendList(r.begin(), key, v, q), q)
 	}
 	return nil
 }

@@ -68,6 +68,10 @@ func (r *request) keptDrains(v *naming.View) (list []adminapi.HostInstance) {
 func (r *request) listWithOverrides(v *naming.View, page []*naming.Instance, total int) error {
 	list := make([]adminapi.Instance, len(page))
 	for i, in := range page {
+		const fixed, perPair, copies = 1 << 10, 64, 3 // in the map, the encoder and the response
+		if err := r.reserveItem(fixed + perPair*len(in.Metadata) + copies*in.Metadata.Size()); err != nil {
+			return err
+		}
 		list[i] = adminapi.Instance{
 			IP: in.IP, Port: in.Port, Cluster: in.Cluster, Ephemeral: in.Ephemeral,
 			Healthy: in.Healthy, Enabled: in.Enabled, Weight: in.Weight, Metadata: in.Metadata.Map(),

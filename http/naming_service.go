@@ -168,7 +168,7 @@ func (r *request) listServices() error {
 	for i, k := range keys {
 		names[i] = nameOf(k)
 	}
-	r.json(wire.AppendServiceList(r.begin(), names, total))
+	r.stream(func(b []byte, flush wire.Flush) []byte { return wire.AppendServiceList(b, flush, names, total) })
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/base64"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 	"nactor/internal/sys/ipaddr"
 )
 
@@ -29,12 +31,6 @@ func targetRows() []row {
 	}
 }
 
-// target is a Prometheus target group.
-type target struct {
-	Addresses []string          `json:"targets"`
-	Labels    map[string]string `json:"labels"`
-}
-
 // listTargets lists the instances of the services that the caller may read, optionally filtered by
 // namespace and by service name (in any group).
 func (r *request) listTargets() error {
@@ -43,7 +39,7 @@ func (r *request) listTargets() error {
 		return r.err
 	}
 	matched, readable := 0, 0
-	out := []target{}
+	var views []*naming.View
 	for key := range r.s.cfg.Reader.Services(ns) {
 		if name != "" && name != key.Name {
 			continue
@@ -53,9 +49,7 @@ func (r *request) listTargets() error {
 		}
 		readable++
 		if v := r.s.cfg.Reader.View(key); v != nil {
-			for _, in := range v.Instances {
-				out = append(out, targetOf(key, in))
-			}
+			views = append(views, v)
 		}
 	}
 	if matched > 0 && readable == 0 { // on an error, Prometheus keeps its current targets
@@ -63,22 +57,43 @@ func (r *request) listTargets() error {
 		r.deny(&auth.MissingPermission{Action: auth.Read, Resource: requested})
 		return nil
 	}
-	return r.marshal(out)
+	r.stream(func(b []byte, flush wire.Flush) []byte {
+		b, separator := append(b, '['), ""
+		for _, v := range views {
+			for _, in := range v.Instances {
+				b, separator = flush(appendTarget(append(b, separator...), v.Key, in)), ","
+			}
+		}
+		return append(b, ']')
+	})
+	return nil
 }
 
-// targetOf sets the __meta_ labels last, so that no metadata key replaces them.
-func targetOf(key naming.Key, in *naming.Instance) target {
-	t := target{[]string{ipaddr.JoinHostPort(in.IP, in.Port)}, map[string]string{}}
+// appendTarget appends an instance as a target group.
+func appendTarget(b []byte, key naming.Key, in *naming.Instance) []byte {
+	labels := make([]naming.Pair, 0, 32) // usually on the stack
 	for _, p := range in.Metadata {
-		t.Labels[labelOf(p.Key)] = p.Value
+		labels = append(labels, naming.Pair{Key: labelOf(p.Key), Value: p.Value})
 	}
-	t.Labels["__meta_clusterName"] = in.Cluster
-	t.Labels["__meta_nacos_namespace"] = key.Namespace
-	t.Labels["__meta_nacos_group"] = key.Group
-	t.Labels["__meta_nacos_service"] = key.Name
-	t.Labels["__meta_nacos_healthy"] = strconv.FormatBool(in.Healthy)
-	t.Labels["__meta_nacos_enabled"] = strconv.FormatBool(in.Enabled)
-	return t
+	labels = append(labels, []naming.Pair{
+		{Key: "__meta_clusterName", Value: in.Cluster},
+		{Key: "__meta_nacos_enabled", Value: strconv.FormatBool(in.Enabled)},
+		{Key: "__meta_nacos_group", Value: key.Group},
+		{Key: "__meta_nacos_healthy", Value: strconv.FormatBool(in.Healthy)},
+		{Key: "__meta_nacos_namespace", Value: key.Namespace},
+		{Key: "__meta_nacos_service", Value: key.Name},
+	}...)
+	// Of the labels with one name the last wins, so no metadata key replaces a __meta_ label.
+	slices.SortStableFunc(labels, func(a, b naming.Pair) int { return strings.Compare(a.Key, b.Key) })
+	distinct := labels[:0]
+	for i, label := range labels {
+		if i+1 == len(labels) || labels[i+1].Key != label.Key {
+			distinct = append(distinct, label)
+		}
+	}
+
+	b = wire.AppendString(append(b, `{"targets":[`...), ipaddr.JoinHostPort(in.IP, in.Port))
+	return append(wire.AppendMetadata(append(b, `],"labels":`...), distinct), '}')
 }
 
 // labelOf converts a metadata key to a label name. One invalid name would make Prometheus reject

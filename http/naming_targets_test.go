@@ -13,6 +13,10 @@ func TestTargets(t *testing.T) {
 	r := handlerRig(t)
 	r.send("POST", inst, `serviceName=s&groupName=G&namespaceId=dev&ip=::1&port=80&healthy=false&`+
 		`metadata={"app.name":"x","app-name":"y","1st":"é","a/b c":"","ключ":"k","__meta.nacos.service":"other"}`)
+	type target struct {
+		Addresses []string          `json:"targets"`
+		Labels    map[string]string `json:"labels"`
+	}
 	want := []target{{[]string{"[::1]:80"}, map[string]string{
 		"_1st": "é", "____": "k", "a_b_c": "", "app_name": "x", "__meta_clusterName": "DEFAULT", "__meta_nacos_namespace": "dev",
 		"__meta_nacos_group": "G", "__meta_nacos_service": "s", "__meta_nacos_healthy": "false", "__meta_nacos_enabled": "true",

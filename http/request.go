@@ -15,6 +15,7 @@ import (
 	"nactor/internal/auth/access"
 	"nactor/internal/events"
 	"nactor/internal/naming"
+	"nactor/internal/naming/wire"
 	"nactor/internal/timeouts"
 )
 
@@ -37,7 +38,9 @@ type request struct {
 	hadTurn bool // see [request.awaitTurn]
 	seat    admission.Seat
 
-	collected int64 // bytes; see [request.reserveItem]
+	collected int64    // bytes; see [request.reserveItem]
+	held      int      // bytes; see [request.reserveResponse]
+	gap       wire.Gap // of a list; here, it costs no allocation
 
 	registry naming.Registry // if set, replaces Config.Registry
 

@@ -60,3 +60,18 @@ func (r *request) reservePage(items int) error {
 	}
 	return r.reserveMemory(int64(items) * itemCost)
 }
+
+// smallResponse is about how much the kernel takes at once, even if the client does not read.
+const smallResponse = 4 * chunkSize
+
+// reserveResponse reserves what a response holds until the client has read it, unless its handler has
+// done so. A write has taken effect, so it gets its response in any case.
+func (r *request) reserveResponse() error {
+	if r.held <= smallResponse || !r.IsGet() || r.op.is(critical) || r.searchesMCPServers() || r.fromPeer() {
+		return nil
+	}
+	if !r.reservation().growTo(int64(r.held)) {
+		return errNoMemory
+	}
+	return nil
+}

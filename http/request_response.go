@@ -33,6 +33,7 @@ func (r *request) json(b []byte) {
 		b = append(b, '}')
 	}
 	if cap(b) > maxPooledBody {
+		r.held = cap(b)
 		r.Response.SetBodyRaw(b)
 		return
 	}

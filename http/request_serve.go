@@ -85,6 +85,8 @@ func (r *request) serve(rt *endpoint) {
 		r.enveloped = rt.api.enveloped
 		if err := r.op.handle(r); err != nil { // also if it is forwarded: it subscribes the client
 			r.fail(err)
+		} else if err := r.reserveResponse(); err != nil {
+			r.overloaded(err)
 		}
 		if len(fresher) > 0 {
 			r.forwardRead(fresher)

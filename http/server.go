@@ -21,6 +21,8 @@ import (
 
 // Server is the HTTP server of a node.
 type Server struct {
+	sharedLists sharedLists
+
 	cfg          Config
 	fast         *fasthttp.Server
 	largeHeaders *fasthttp.Server // see serveLargeHeader

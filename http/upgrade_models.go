@@ -65,8 +65,7 @@ func (r *request) listInstancesInModel() error {
 	if r.dataModel == naming.V1 {
 		cache = sw.DefaultCacheMillis
 	}
-	r.json(wire.AppendOpsList(r.begin(), key, v, wire.Query{
-		Clusters: clusters, HealthyOnly: healthyOnly, CacheMillis: cache, Now: time.Now(),
-	}))
+	q := wire.Query{Clusters: clusters, HealthyOnly: healthyOnly, CacheMillis: cache, Now: time.Now()}
+	r.stream(func(b []byte, flush wire.Flush) []byte { return wire.AppendOpsList(b, flush, key, v, q) })
 	return nil
 }

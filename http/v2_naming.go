@@ -90,6 +90,8 @@ func (r *request) catalogInstancesV2() error {
 			}
 		}
 	}
-	r.json(wire.AppendCatalogInstances(r.begin(), "instances", key, pageOf(list, no, min(size, maxPageSize)), len(list), false))
+	r.stream(func(b []byte, flush wire.Flush) []byte {
+		return wire.AppendCatalogInstances(b, flush, "instances", key, pageOf(list, no, min(size, maxPageSize)), len(list), false)
+	})
 	return nil
 }

@@ -1,7 +1,6 @@
 package http
 
 import (
-	"encoding/json"
 	"slices"
 	"strconv"
 
@@ -41,8 +40,8 @@ func (r *request) listInstancesV3() error {
 	if r.err != nil {
 		return r.err
 	}
-	q := wire.Query{Clusters: clusters, Gap: r.gzipGap()}
-	r.jsonList(wire.AppendHosts(r.begin(), r.consume(key), q), q.Gap)
+	q := wire.Query{Clusters: clusters, Gap: &r.gap}
+	r.jsonList(wire.AppendHosts(r.begin(), r.consume(key), q), q)
 	return nil
 }
 
@@ -59,8 +58,8 @@ func (r *request) removePersistentV3() error {
 	return r.doOK(key, naming.Deregister{Addr: addr})
 }
 
-func instanceJSON(key naming.Key) func(*naming.Instance) json.RawMessage {
-	return func(in *naming.Instance) json.RawMessage { return wire.AppendInstance(nil, key, in, in.Healthy) }
+func instanceAppender(key naming.Key) func([]byte, *naming.Instance) []byte {
+	return func(b []byte, in *naming.Instance) []byte { return wire.AppendInstance(b, key, in, in.Healthy) }
 }
 
 func (r *request) showInstanceV3() error {
@@ -68,7 +67,8 @@ func (r *request) showInstanceV3() error {
 	if err != nil {
 		return err
 	}
-	return r.marshal(instanceJSON(key)(in))
+	r.json(instanceAppender(key)(r.begin(), in))
+	return nil
 }
 
 // registeredInstances returns the requested instances, including disabled ones.
@@ -97,7 +97,10 @@ func (r *request) catalogInstancesV3() error {
 	if err != nil {
 		return err
 	}
-	return r.marshal(mapSlice(list, instanceJSON(key)))
+	r.stream(func(b []byte, flush wire.Flush) []byte {
+		return wire.AppendArray(b, flush, list, instanceAppender(key))
+	})
+	return nil
 }
 
 func (r *request) instancePageV3() error {
@@ -106,7 +109,10 @@ func (r *request) instancePageV3() error {
 	if err != nil {
 		return err
 	}
-	return respondItems(r, pageOf(list, no, size), len(list), no, size, instanceJSON(key))
+	r.streamItems(len(list), no, size, func(b []byte, flush wire.Flush) []byte {
+		return wire.AppendArray(b, flush, pageOf(list, no, size), instanceAppender(key))
+	})
+	return nil
 }
 
 func (r *request) showServiceV3() error {
@@ -114,7 +120,7 @@ func (r *request) showServiceV3() error {
 	if err != nil {
 		return err
 	}
-	r.json(wire.AppendServiceV3(r.begin(), v, false))
+	r.json(wire.AppendServiceV3(r.begin(), nil, v, false))
 	return nil
 }
 
@@ -125,12 +131,15 @@ func (r *request) listServicesV3() error {
 	if err != nil {
 		return err
 	}
-	return respondItems(r, page, total, no, size, func(v *naming.View) json.RawMessage {
-		if details {
-			return wire.AppendServiceV3(nil, v, true)
-		}
-		return wire.AppendServiceSummary(nil, v, false)
+	r.streamItems(total, no, size, func(b []byte, flush wire.Flush) []byte {
+		return wire.AppendArray(b, flush, page, func(b []byte, v *naming.View) []byte {
+			if details {
+				return wire.AppendServiceV3(b, flush, v, true)
+			}
+			return wire.AppendServiceSummary(b, v, false)
+		})
 	})
+	return nil
 }
 
 // serviceRefV3 names a service.

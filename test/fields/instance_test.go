@@ -97,7 +97,7 @@ func TestInstanceFields(t *testing.T) {
 	})
 	t.Run("catalog", func(t *testing.T) {
 		fieldtest.Encodes(t, func(in *naming.Instance) any {
-			return wire.AppendCatalogDetails(nil, []*naming.View{viewOf(in)}, false)
+			return wire.AppendCatalogDetails(nil, nil, []*naming.View{viewOf(in)}, false)
 		}, "ID", "Ephemeral", "Precedence", "Client")
 	})
 }

@@ -43,12 +43,12 @@ func AppendCatalogService(dst []byte, v *naming.View, v1 bool) []byte {
 // AppendCatalogInstances appends the response to GET /catalog/instances: a page of one cluster's
 // instances with their actual health, in the JSON field listField, and the total count. v1 selects
 // the format of the 1.x data model.
-func AppendCatalogInstances(dst []byte, listField string, key naming.Key, page []*naming.Instance, count int, v1 bool) []byte {
+func AppendCatalogInstances(dst []byte, flush Flush, listField string, key naming.Key, page []*naming.Instance, count int, v1 bool) []byte {
 	dst = append(AppendString(append(dst, '{'), listField), ':')
 	if v1 {
-		dst = appendCoreHosts(dst, key, page)
+		dst = appendCoreHosts(dst, flush, key, page)
 	} else {
-		dst = appendHosts(dst, key, page, false)
+		dst = appendHosts(dst, flush, key, page, false)
 	}
 	dst = appendIntField(dst, `,"count":`, int64(count))
 	return append(dst, '}')
@@ -56,16 +56,12 @@ func AppendCatalogInstances(dst []byte, listField string, key naming.Key, page [
 
 // AppendCatalogServices appends the response to GET /catalog/services: a page of services and the
 // total count. v1 selects the format of the 1.x data model.
-func AppendCatalogServices(dst []byte, page []*naming.View, count int, v1 bool) []byte {
+func AppendCatalogServices(dst []byte, flush Flush, page []*naming.View, count int, v1 bool) []byte {
 	dst = appendIntField(dst, `{"count":`, int64(count))
-	dst = append(dst, `,"serviceList":[`...)
-	for i, v := range page {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = AppendServiceSummary(dst, v, v1)
-	}
-	return append(dst, `]}`...)
+	dst = AppendArray(append(dst, `,"serviceList":`...), flush, page, func(dst []byte, v *naming.View) []byte {
+		return AppendServiceSummary(dst, v, v1)
+	})
+	return append(dst, '}')
 }
 
 // AppendServiceSummary appends one service of a service list, with its counts.
@@ -84,12 +80,8 @@ func AppendServiceSummary(dst []byte, v *naming.View, v1 bool) []byte {
 }
 
 // AppendCatalogDetails appends the response to GET /catalog/services with instances.
-func AppendCatalogDetails(dst []byte, page []*naming.View, v1 bool) []byte {
-	dst = append(dst, '[')
-	for i, v := range page {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
+func AppendCatalogDetails(dst []byte, flush Flush, page []*naming.View, v1 bool) []byte {
+	return AppendArray(dst, flush, page, func(dst []byte, v *naming.View) []byte {
 		dst = appendStringField(dst, `{"serviceName":`, v.Key.Name)
 		dst = appendStringField(dst, `,"groupName":`, v.Key.Group)
 		dst = append(dst, `,"clusterMap":{`...)
@@ -98,31 +90,33 @@ func AppendCatalogDetails(dst []byte, page []*naming.View, v1 bool) []byte {
 				dst = append(dst, ',')
 			}
 			dst = AppendString(dst, name)
-			dst = append(dst, `:{"hosts":[`...)
-			first := true
-			for _, in := range v.Registered() {
-				if in.Cluster != name {
-					continue
-				}
-				if !first {
-					dst = append(dst, ',')
-				}
-				first = false
-				dst = appendBoolField(dst, `{"valid":`, in.Healthy)
-				dst = append(dst, `,"metadata":`...)
-				dst = AppendMetadata(dst, in.Metadata)
-				dst = appendIntField(dst, `,"port":`, int64(in.Port))
-				dst = appendStringField(dst, `,"ip":`, in.IP)
-				dst = append(dst, `,"weight":`...)
-				dst = AppendDouble(dst, in.Weight)
-				dst = appendBoolField(dst, `,"enabled":`, in.Enabled)
-				dst = append(dst, '}')
-			}
-			dst = append(dst, `]}`...)
+			dst = AppendArray(append(dst, `:{"hosts":`...), flush, inCluster(v, name), appendCatalogHost)
+			dst = append(dst, '}')
 		}
 		dst = append(dst, `},"metadata":`...)
 		dst = AppendMetadata(dst, metaOf(v).Metadata)
-		dst = append(dst, '}')
+		return append(dst, '}')
+	})
+}
+
+func appendCatalogHost(dst []byte, in *naming.Instance) []byte {
+	dst = appendBoolField(dst, `{"valid":`, in.Healthy)
+	dst = append(dst, `,"metadata":`...)
+	dst = AppendMetadata(dst, in.Metadata)
+	dst = appendIntField(dst, `,"port":`, int64(in.Port))
+	dst = appendStringField(dst, `,"ip":`, in.IP)
+	dst = append(dst, `,"weight":`...)
+	dst = AppendDouble(dst, in.Weight)
+	dst = appendBoolField(dst, `,"enabled":`, in.Enabled)
+	return append(dst, '}')
+}
+
+// inCluster returns the registered instances of one cluster.
+func inCluster(v *naming.View, name string) (list []*naming.Instance) {
+	for _, in := range v.Registered() {
+		if in.Cluster == name {
+			list = append(list, in)
+		}
 	}
-	return append(dst, ']')
+	return list
 }

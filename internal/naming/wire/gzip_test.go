@@ -82,7 +82,7 @@ func TestWhichHostsAreCompressed(t *testing.T) {
 	} {
 		var gap Gap
 		plain := AppendHosts(nil, tt.view, Query{Clusters: tt.clusters, Gap: &gap})
-		if got := gap.Hosts.Bytes != nil; got != tt.want || got != (len(plain) == 0) {
+		if got := gap.Hosts.Deflated != nil && gap.Hosts.Deflated() != nil; got != tt.want || (gap.Hosts.Bytes != nil) != (len(plain) == 0) {
 			t.Errorf("%s: compressed is %t with %d plain bytes, want %t", tt.name, got, len(plain), tt.want)
 		}
 	}

@@ -32,21 +32,34 @@ func hosts(v *naming.View, format int, q Query) naming.Rendering {
 		return noHosts
 	}
 	key := naming.RenderingKey{Format: format, Clusters: q.Clusters, HealthyOnly: q.HealthyOnly}
-	unfiltered := naming.RenderingKey{Format: format}
+	if r, found := v.Rendering(key); found {
+		return r
+	}
+	lock := &rendering[v.Key.Partition()]
+	lock.Lock()
+	defer lock.Unlock()
+	return renderOnce(v, key)
+}
+
+// rendering has a lock for each partition. After a change, all readers of a service come at once, and
+// each would otherwise make a rendering of its own.
+var rendering [naming.Partitions]sync.Mutex
+
+func renderOnce(v *naming.View, key naming.RenderingKey) naming.Rendering {
 	r, found := v.Rendering(key)
 	if found {
 		return r
 	}
-	sel := v.Select(SplitClusters(q.Clusters), q.HealthyOnly)
-	if sel.All && key != unfiltered {
-		r = hosts(v, format, Query{})
+	sel := v.Select(SplitClusters(key.Clusters), key.HealthyOnly)
+	if unfiltered := (naming.RenderingKey{Format: key.Format}); sel.All && key != unfiltered {
+		r = renderOnce(v, unfiltered)
 		v.CacheRendering(key, r)
 		return r
 	}
-	r = render(v.Key, format, sel)
+	r = render(v.Key, key.Format, sel)
 	v.CacheRendering(key, withDeflated(r))
-	// Readers that rendered at the same time share the winner's compression. A rendering that the
-	// cache has rejected is not compressed, because each of its readers would do that again.
+	// A rendering that the cache has rejected is not compressed, because each of its readers would
+	// do that again.
 	if cached, found := v.Rendering(key); found {
 		return cached
 	}
@@ -63,15 +76,7 @@ func withDeflated(r naming.Rendering) naming.Rendering {
 
 func render(key naming.Key, format int, sel naming.Selection) naming.Rendering {
 	buf := scratch.Get().(*[]byte)
-	b := (*buf)[:0]
-	switch {
-	case format == formatHosts142, format == formatHosts142Ungrouped:
-		b = append142Hosts(b, key, sel, format == formatHosts142)
-	case format == formatHostsV1 && !sel.Protected: // otherwise Nacos returns copies, without the 1.x fields
-		b = appendCoreHosts(b, key, sel.Instances)
-	default:
-		b = appendHosts(b, key, sel.Instances, sel.Protected)
-	}
+	b := appendSelection((*buf)[:0], nil, key, format, sel)
 	r := naming.Rendering{Bytes: slices.Clone(b), Protected: sel.Protected}
 	if cap(b) <= maxScratch {
 		*buf = b
@@ -80,15 +85,20 @@ func render(key naming.Key, format int, sel naming.Selection) naming.Rendering {
 	return r
 }
 
-func appendHosts(dst []byte, key naming.Key, list []*naming.Instance, protected bool) []byte {
-	dst = append(dst, '[')
-	for i, in := range list {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = AppendInstance(dst, key, in, in.Healthy || protected)
+func appendSelection(dst []byte, flush Flush, key naming.Key, format int, sel naming.Selection) []byte {
+	switch {
+	case format == formatHosts142, format == formatHosts142Ungrouped:
+		return append142Hosts(dst, flush, key, sel, format == formatHosts142)
+	case format == formatHostsV1 && !sel.Protected: // otherwise Nacos returns copies, without the 1.x fields
+		return appendCoreHosts(dst, flush, key, sel.Instances)
 	}
-	return append(dst, ']')
+	return appendHosts(dst, flush, key, sel.Instances, sel.Protected)
+}
+
+func appendHosts(dst []byte, flush Flush, key naming.Key, list []*naming.Instance, protected bool) []byte {
+	return AppendArray(dst, flush, list, func(dst []byte, in *naming.Instance) []byte {
+		return AppendInstance(dst, key, in, in.Healthy || protected)
+	})
 }
 
 // SplitClusters splits a list of clusters as Java does: pieces are not trimmed, empty ones

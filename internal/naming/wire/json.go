@@ -69,14 +69,7 @@ func AppendMetadata(dst []byte, m naming.Metadata) []byte {
 
 // AppendStrings appends list as a JSON array of strings.
 func AppendStrings(dst []byte, list []string) []byte {
-	dst = append(dst, '[')
-	for i, s := range list {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		dst = AppendString(dst, s)
-	}
-	return append(dst, ']')
+	return AppendArray(dst, nil, list, AppendString)
 }
 
 // The append…Field helpers append one field of an object. prefix has its name and the punctuation

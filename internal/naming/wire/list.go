@@ -12,7 +12,7 @@ type Query struct {
 	HealthyOnly bool
 	CacheMillis int64
 	Now         time.Time
-	// Gap, if not nil, receives hosts that have a compressed form. They are then not appended.
+	// Gap, if not nil, receives large hosts. They are then not appended.
 	Gap *Gap
 }
 
@@ -20,15 +20,28 @@ type Query struct {
 type Gap struct {
 	Hosts naming.Rendering
 	At    int
+
+	view   *naming.View
+	format int
 }
 
-// place appends hosts, or leaves a gap for them.
-func (q Query) place(dst []byte, hosts naming.Rendering) []byte {
-	if q.Gap == nil || hosts.Deflated == nil || hosts.Deflated() == nil {
-		return append(dst, hosts.Bytes...)
+// Renderer returns a function that renders the hosts of q again. It keeps neither them nor their view
+// in memory, only the instances.
+func (q Query) Renderer() Render {
+	key, format := q.Gap.view.Key, q.Gap.format
+	sel := q.Gap.view.Select(SplitClusters(q.Clusters), q.HealthyOnly)
+	return func(dst []byte, flush Flush) []byte { return appendSelection(dst, flush, key, format, sel) }
+}
+
+// place appends the hosts that match q, or leaves a gap for them. It also reports whether they have
+// reached the protect threshold.
+func (q Query) place(dst []byte, v *naming.View, format int) (_ []byte, protected bool) {
+	r := hosts(v, format, q)
+	if q.Gap == nil || len(r.Bytes) < minCompressed {
+		return append(dst, r.Bytes...), r.Protected
 	}
-	*q.Gap = Gap{hosts, len(dst)}
-	return dst
+	*q.Gap = Gap{r, len(dst), v, format}
+	return dst, r.Protected
 }
 
 // AppendList appends the response to GET /instance/list. v is nil for an unknown service, which
@@ -37,8 +50,8 @@ func AppendList(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 	dst = append(dst, `{"name":"`...)
 	dst = appendGrouped(dst, key)
 	dst = appendStringField(dst, `","groupName":`, key.Group)
-	r := hosts(v, formatHosts, q)
-	return appendRest(q.place(appendInfo(dst, q), r), q, r.Protected)
+	dst, protected := q.place(appendInfo(dst, q), v, formatHosts)
+	return appendRest(dst, q, protected)
 }
 
 // AppendServiceInfo appends the ServiceInfo that 2.x clients get in query responses and pushes: a
@@ -48,12 +61,13 @@ func AppendServiceInfo(dst []byte, key naming.Key, v *naming.View, q Query) ([]b
 	dst = appendStringField(dst, `,"groupName":`, key.Group)
 	dst = appendInfo(dst, q)
 	r := hosts(v, formatHosts, q)
-	return appendRest(dst, q, r.Protected), Gap{r, len(dst)}
+	return appendRest(dst, q, r.Protected), Gap{Hosts: r, At: len(dst)}
 }
 
 // AppendHosts appends the instances of [AppendList] as a bare array.
 func AppendHosts(dst []byte, v *naming.View, q Query) []byte {
-	return q.place(dst, hosts(v, formatHosts, q))
+	dst, _ = q.place(dst, v, formatHosts)
+	return dst
 }
 
 // appendInfo appends the fields that lists and pushes share, up to the hosts.

@@ -20,32 +20,26 @@ func AppendListV1(dst []byte, key naming.Key, v *naming.View, q Query) []byte {
 		q.Now = time.UnixMilli(0)
 		return appendRest(append(dst, `[]`...), q, false)
 	}
-	r := hosts(v, formatHostsV1, q)
-	dst = q.place(dst, r)
+	dst, protected := q.place(dst, v, formatHostsV1)
 	dst = appendIntField(dst, `,"lastRefTime":`, q.Now.UnixMilli())
 	dst = append(append(dst, `,"checksum":"`...), checksum(v)...)
-	dst = appendBoolField(dst, `","allIPs":false,"reachProtectionThreshold":`, r.Protected)
+	dst = appendBoolField(dst, `","allIPs":false,"reachProtectionThreshold":`, protected)
 	return append(dst, `,"valid":true}`...)
 }
 
 // appendCoreHosts appends instances in the format of the 1.x data model, except for the last
 // heartbeat time. Nacos's naming.core.Instance extends the client's Instance class with these
 // fields.
-func appendCoreHosts(dst []byte, key naming.Key, list []*naming.Instance) []byte {
-	dst = append(dst, '[')
-	for i, in := range list {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
+func appendCoreHosts(dst []byte, flush Flush, key naming.Key, list []*naming.Instance) []byte {
+	return AppendArray(dst, flush, list, func(dst []byte, in *naming.Instance) []byte {
 		dst = AppendInstance(dst, key, in, in.Healthy)
 		dst = append(dst[:len(dst)-1], `,"marked":false,"app":`...)
 		app, ok := in.Metadata.Get("app")
 		if !ok {
 			app = "DEFAULT"
 		}
-		dst = append(AppendString(dst, app), '}')
-	}
-	return append(dst, ']')
+		return append(AppendString(dst, app), '}')
+	})
 }
 
 // Query142 has the parameters of an instance list request to Nacos 1.4.2.
@@ -70,7 +64,7 @@ func AppendList142(dst []byte, key naming.Key, v *naming.View, q Query142) []byt
 	}
 	// 1.4.2 counts disabled instances toward the protect threshold and filters them out afterwards;
 	// 2.0.3 does not count them. Nactor does as 2.0.3, so that all nodes of a cluster agree.
-	dst = q.place(append(dst, `{"hosts":`...), hosts(v, format, q.Query))
+	dst, _ = q.place(append(dst, `{"hosts":`...), v, format)
 	dst = append142Name(append(dst, `,"dom":"`...), key, q.Grouped)
 	dst = append(dst, `","name":"`...)
 	dst = appendGrouped(dst, key)
@@ -84,12 +78,8 @@ func AppendList142(dst []byte, key naming.Key, v *naming.View, q Query142) []byt
 	return append(dst, '}')
 }
 
-func append142Hosts(dst []byte, key naming.Key, sel naming.Selection, grouped bool) []byte {
-	dst = append(dst, '[')
-	for i, in := range sel.Instances {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
+func append142Hosts(dst []byte, flush Flush, key naming.Key, sel naming.Selection, grouped bool) []byte {
+	return AppendArray(dst, flush, sel.Instances, func(dst []byte, in *naming.Instance) []byte {
 		healthy := in.Healthy || sel.Protected
 		dst = appendStringField(dst, `{"ip":`, in.IP)
 		dst = appendIntField(dst, `,"port":`, int64(in.Port))
@@ -104,9 +94,8 @@ func append142Hosts(dst []byte, key naming.Key, sel naming.Selection, grouped bo
 		dst = appendStringField(dst, `,"clusterName":`, in.Cluster)
 		dst = append142Name(append(dst, `,"serviceName":"`...), key, grouped)
 		dst = appendBoolField(dst, `","ephemeral":`, in.Ephemeral)
-		dst = append(dst, '}')
-	}
-	return append(dst, ']')
+		return append(dst, '}')
+	})
 }
 
 func append142Name(dst []byte, key naming.Key, grouped bool) []byte {

@@ -111,7 +111,7 @@ func TestOther1XForms(t *testing.T) {
 	v.Meta = &naming.ServiceMeta{Clusters: []naming.ClusterMeta{{Name: "web", CheckPort: 8081, Checker: naming.HealthChecker{Type: "NONE"}}}}
 	golden(t, "service_1x", AppendService(nil, key, v, true))
 	golden(t, "catalog_service_1x", AppendCatalogService(nil, v, true))
-	golden(t, "catalog_instances_1x", AppendCatalogInstances(nil, "list", key, v.Instances, 1, true))
+	golden(t, "catalog_instances_1x", AppendCatalogInstances(nil, nil, "list", key, v.Instances, 1, true))
 	golden(t, "subscribers_142", AppendSubscribers(nil, []naming.Subscription{{Key: key, Subscriber: naming.Subscriber{
 		Addr: netip.MustParseAddrPort("10.0.0.1:54321"), Agent: "Nacos-Go-Client:v1.1.6", App: "unknown",
 	}}}, 1, true))

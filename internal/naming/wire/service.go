@@ -58,7 +58,7 @@ func AppendServiceV2(dst []byte, v *naming.View) []byte {
 }
 
 // AppendServiceV3 is [AppendService] for the v3 HTTP API, optionally with each cluster's instances.
-func AppendServiceV3(dst []byte, v *naming.View, withHosts bool) []byte {
+func AppendServiceV3(dst []byte, flush Flush, v *naming.View, withHosts bool) []byte {
 	dst = appendStringField(dst, `{"namespaceId":`, v.Key.Namespace)
 	dst = appendStringField(dst, `,"serviceName":`, v.Key.Name)
 	dst = appendStringField(dst, `,"groupName":`, v.Key.Group)
@@ -75,8 +75,7 @@ func AppendServiceV3(dst []byte, v *naming.View, withHosts bool) []byte {
 		dst = appendBoolField(dst, `,"useInstancePortForCheck":`, c.UseInstancePort)
 		dst = append(AppendMetadata(append(dst, `,"metadata":`...), c.Metadata), `,"hosts":`...)
 		if withHosts {
-			inCluster := slices.DeleteFunc(slices.Clone(v.Registered()), func(in *naming.Instance) bool { return in.Cluster != name })
-			dst = appendHosts(dst, v.Key, inCluster, false)
+			dst = appendHosts(dst, flush, v.Key, inCluster(v, name), false)
 		} else {
 			dst = append(dst, "null"...)
 		}
@@ -128,9 +127,9 @@ func ClusterOf(meta naming.ServiceMeta, name string) naming.ClusterMeta {
 }
 
 // AppendServiceList appends the response to GET /service/list.
-func AppendServiceList(dst []byte, names []string, count int) []byte {
+func AppendServiceList(dst []byte, flush Flush, names []string, count int) []byte {
 	dst = append(dst, `{"doms":`...)
-	dst = AppendStrings(dst, names)
+	dst = AppendArray(dst, flush, names, AppendString)
 	dst = appendIntField(dst, `,"count":`, int64(count))
 	return append(dst, '}')
 }

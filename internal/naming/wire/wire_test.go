@@ -184,15 +184,15 @@ func TestService(t *testing.T) {
 		}},
 	}
 	golden(t, "service", AppendService(nil, key, v, false))
-	golden(t, "service_list", AppendServiceList(nil, []string{"s1", "s2"}, 7))
-	golden(t, "service_list_empty", AppendServiceList(nil, nil, 0))
+	golden(t, "service_list", AppendServiceList(nil, nil, []string{"s1", "s2"}, 7))
+	golden(t, "service_list_empty", AppendServiceList(nil, nil, nil, 0))
 	golden(t, "subscribers", AppendSubscribers(nil, []naming.Subscription{{Key: key, Subscriber: naming.Subscriber{
 		Addr: netip.MustParseAddrPort("10.0.0.1:54321"), Agent: "Nacos-Go-Client:v1.1.6", App: "unknown",
 	}}}, 1, false))
 	golden(t, "catalog_service", AppendCatalogService(nil, v, false))
-	golden(t, "catalog_instances", AppendCatalogInstances(nil, "list", key, v.Instances[1:], 1, false))
-	golden(t, "catalog_services", AppendCatalogServices(nil, []*naming.View{v, {Key: key}}, 2, false))
-	golden(t, "catalog_details", AppendCatalogDetails(nil, []*naming.View{v}, false))
+	golden(t, "catalog_instances", AppendCatalogInstances(nil, nil, "list", key, v.Instances[1:], 1, false))
+	golden(t, "catalog_services", AppendCatalogServices(nil, nil, []*naming.View{v, {Key: key}}, 2, false))
+	golden(t, "catalog_details", AppendCatalogDetails(nil, nil, []*naming.View{v}, false))
 }
 
 func TestChecker(t *testing.T) {
@@ -320,7 +320,7 @@ func BenchmarkList(b *testing.B) {
 	b.Run("rendered", func(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
-			dst = appendHosts(dst[:0], key, v.Instances, false)
+			dst = appendHosts(dst[:0], nil, key, v.Instances, false)
 		}
 	})
 }
