@@ -51,6 +51,9 @@ func (r *request) listActors() error {
 	if r.s.cfg.Inspector != nil {
 		list = r.s.cfg.Inspector.Actors(ctx, q)
 	}
+	if min(q.Page*q.Size, list.Count) > adminapi.MaxActors {
+		return errdefs.Invalid("only the first %d actors can be listed: select some by name, kind or node", adminapi.MaxActors)
+	}
 	list.Sort, list.Actors = q.Sort, append([]adminapi.Actor{}, list.Actors...) // never null
 	return r.result(list)
 }

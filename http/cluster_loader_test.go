@@ -38,6 +38,15 @@ func (c *fakeLoader) record(format string, args ...any) {
 	c.calls = append(c.calls, fmt.Sprintf(format, args...))
 }
 
+func (c *fakeLoader) Client(id string) (Client, bool) {
+	for _, client := range c.Clients() {
+		if client.ID == id {
+			return client, true
+		}
+	}
+	return Client{}, false
+}
+
 func (c *fakeLoader) Clients() []Client {
 	return []Client{{
 		ID: "1700000000000_10.0.0.9_40000", Addr: netip.MustParseAddrPort("10.0.0.9:40000"), ClientIP: "10.1.0.9", Port: 9848, Version: "Nacos-Java-Client:v2.0.4", App: "shop", Tenant: "t",

@@ -14,6 +14,7 @@ import (
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
 	"nactor/internal/errdefs"
+	"nactor/internal/naming"
 )
 
 const listenerPath = configsPath + "/listener"
@@ -201,10 +202,10 @@ type listenersResponse struct {
 // ConfigListeners reports the config listeners on all nodes that respond.
 type ConfigListeners interface {
 	// Of returns the MD5 that each listener of a config has, by IP address.
-	Of(context.Context, configs.Key) map[string]string
+	Of(context.Context, configs.Key) (map[string]string, naming.Coverage)
 	// At returns the configs that the clients at an IP address listen to, with the MD5 that they
 	// have.
-	At(ctx context.Context, ip string) map[configs.Key]string
+	At(ctx context.Context, ip string) (map[configs.Key]string, naming.Coverage)
 }
 
 // configListeners lists the addresses that listen to a config, with the MD5 that each has.
@@ -213,7 +214,11 @@ func (r *request) configListeners() error {
 	if r.err != nil {
 		return r.err
 	}
-	return r.marshal(listenersResponse{fasthttp.StatusOK, r.s.cfg.Listeners.Of(context.Background(), key)})
+	status, err := untruncated(r.s.cfg.Listeners.Of(context.Background(), key))
+	if err != nil {
+		return err
+	}
+	return r.marshal(listenersResponse{fasthttp.StatusOK, status})
 }
 
 // listenedConfigs lists the configs that the clients at an address listen to: in one namespace
@@ -233,9 +238,13 @@ func (r *request) listenedBy(public string) (map[string]string, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
+	listened, err := untruncated(r.s.cfg.Listeners.At(context.Background(), ip))
+	if err != nil {
+		return nil, err
+	}
 	out := map[string]string{}
 	escape := strings.NewReplacer("+", "%2B", "%", "%25")
-	for k, md5 := range r.s.cfg.Listeners.At(context.Background(), ip) {
+	for k, md5 := range listened {
 		if !all && k.Namespace != tenant || !r.allowsConfig(auth.Read, k) {
 			continue
 		}

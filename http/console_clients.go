@@ -3,6 +3,7 @@ package http
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -38,58 +39,95 @@ func (r *request) showClients() error {
 	if r.err != nil {
 		return r.err
 	}
-	seen := map[string]*clientSummary{}
-	summaryOf := func(ip string) *clientSummary {
-		if seen[ip] == nil {
-			seen[ip] = &clientSummary{IP: ip}
-		}
-		return seen[ip]
+	ctx, cancel := context.WithTimeout(context.Background(), 2*inspectTimeout) // a silent node takes half
+	defer cancel()
+	hosts, coverage := r.clientHosts(ctx, offlineOnly)
+	if ipFilter != "" {
+		hosts = slices.Collect(filterSeq(slices.Values(hosts), func(ip string) bool { return ipaddr.HostMatches(ip, ipFilter) }))
 	}
-	for _, p := range r.s.publishedInstances(r.canRead) {
-		if ipaddr.HostMatches(p.IP, ipFilter) {
-			summaryOf(ipaddr.Canonical(p.IP)).Registered++
+	page := pageOf(hosts, no, size)
+	if err := r.reservePage(len(page)); err != nil {
+		return err
+	}
+	list, counted := r.summarizeClients(ctx, page)
+	return r.result(struct {
+		Count      int              `json:"count"`
+		Clients    []*clientSummary `json:"clients"`
+		Incomplete bool             `json:"incomplete,omitempty"`
+	}{len(hosts), list, max(coverage, counted) != naming.Complete})
+}
+
+// clientHosts returns the addresses of the clients that the caller may see, sorted. The caller must not
+// modify the result.
+func (r *request) clientHosts(ctx context.Context, offlineOnly bool) (hosts []string, coverage naming.Coverage) {
+	if !offlineOnly && r.canReadAll() {
+		return r.s.cfg.Audience.Hosts(ctx)
+	}
+	found := map[string]bool{}
+	for v := range r.s.views(r.readable(r.s.cfg.Reader.Services(""))) {
+		for _, in := range offlineInstancesOf(v) {
+			found[in.ip] = true
+		}
+		if offlineOnly {
+			continue
+		}
+		for _, in := range v.Instances {
+			found[ipaddr.Canonical(in.IP)] = true
 		}
 	}
-	for _, in := range r.s.offlineInstances() {
-		if r.canRead(in.key) && ipaddr.HostMatches(in.ip, ipFilter) {
-			summaryOf(in.ip).Offline++
+	if !offlineOnly {
+		var subs []naming.Subscription
+		subs, coverage = r.s.cfg.Audience.Subscriptions(ctx, naming.SubscriptionFilter{}, true)
+		for _, s := range subs {
+			if r.canRead(s.Key) {
+				found[s.Host()] = true
+			}
 		}
 	}
-	for _, s := range r.subscriptions() {
-		ip := s.Addr.Addr().WithZone("").String()
-		if ipaddr.HostMatches(ip, ipFilter) {
-			c := summaryOf(ip)
+	return slices.SortedFunc(maps.Keys(found), ipaddr.Compare), coverage
+}
+
+// summarizeClients counts what the clients at some canonical addresses have.
+func (r *request) summarizeClients(ctx context.Context, hosts []string) ([]*clientSummary, naming.Coverage) {
+	byIP := map[string]*clientSummary{}
+	list := mapSlice(hosts, func(ip string) *clientSummary {
+		byIP[ip] = &clientSummary{IP: ip}
+		return byIP[ip]
+	})
+	if len(hosts) == 0 {
+		return list, naming.Complete
+	}
+	for v := range r.viewsOf(hosts...) {
+		for _, in := range v.Instances {
+			if c := byIP[ipaddr.Canonical(in.IP)]; c != nil {
+				c.Registered++
+			}
+		}
+		for _, in := range offlineInstancesOf(v) {
+			if c := byIP[in.ip]; c != nil {
+				c.Offline++
+			}
+		}
+	}
+	subs, coverage := r.subscriptionsOf(ctx, hosts...)
+	for _, s := range subs {
+		if c := byIP[s.Host()]; c != nil {
 			c.Subscribed, c.Agent, c.App = c.Subscribed+1, cmp.Or(s.Agent, c.Agent), cmp.Or(s.App, c.App)
 		}
 	}
-	list := make([]*clientSummary, 0, len(seen))
-	for _, c := range seen {
-		if !offlineOnly || c.Offline > 0 {
-			list = append(list, c)
-		}
-	}
-	slices.SortFunc(list, func(a, b *clientSummary) int { return ipaddr.Compare(a.IP, b.IP) })
-	return r.result(struct {
-		Count   int              `json:"count"`
-		Clients []*clientSummary `json:"clients"`
-	}{len(list), append([]*clientSummary{}, pageOf(list, no, size)...)})
+	return list, coverage
 }
 
-// subscriptions returns the cluster-wide subscriptions to services that the caller may read, one
-// per IP address and service.
-func (r *request) subscriptions() []naming.Subscription {
-	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
-	defer cancel()
-	var out []naming.Subscription
-	for _, ns := range r.s.namespaces() {
-		out = append(out, r.s.cfg.Audience.SubscribersLike(ctx, naming.Key{Namespace: ns}, true)...)
-	}
+// subscriptionsOf returns what some canonical addresses subscribe to on any node, as far as the caller
+// may read it: one subscription per address and service.
+func (r *request) subscriptionsOf(ctx context.Context, hosts ...string) ([]naming.Subscription, naming.Coverage) {
+	out, coverage := r.s.cfg.Audience.Subscriptions(ctx, naming.SubscriptionFilter{Clients: hosts}, true)
 	out = slices.DeleteFunc(out, func(s naming.Subscription) bool { return !r.canRead(s.Key) })
 	order := func(a, b naming.Subscription) int {
 		return cmp.Or(a.Addr.Addr().Compare(b.Addr.Addr()), a.Key.Compare(b.Key))
 	}
 	slices.SortFunc(out, order)
-	return slices.CompactFunc(out, func(a, b naming.Subscription) bool { return order(a, b) == 0 })
+	return slices.CompactFunc(out, func(a, b naming.Subscription) bool { return order(a, b) == 0 }), coverage
 }
 
 // showClient reports what the client at an IP address registers, subscribes to and listens to.
@@ -120,31 +158,37 @@ func (r *request) showClient() error {
 		Subscribed []serviceRef `json:"subscribed"`
 		Listens    []config     `json:"listens"`
 		Absent     []instance   `json:"absent,omitempty"` // drained, and not running
-	}{[]instance{}, []serviceRef{}, []config{}, nil}
-	for _, p := range r.s.publishedInstances(r.canRead) {
-		if ipaddr.Equal(p.IP, ip) {
-			v := r.s.cfg.Reader.View(p.Key)
-			drained := !p.Enabled && v != nil && (v.DataModel == naming.V1 || v.OverrideAt(p.Addr()).Offline())
-			in := instance{serviceRefOf(p.Key), p.Port, p.Healthy, p.Enabled, p.Registered != nil, drained, 0}
+		Incomplete bool         `json:"incomplete,omitempty"`
+	}{[]instance{}, []serviceRef{}, []config{}, nil, false}
+	for v := range r.viewsOf(ip) {
+		for _, p := range v.Instances {
+			if !ipaddr.Equal(p.IP, ip) {
+				continue
+			}
+			drained := !p.Enabled && (v.DataModel == naming.V1 || v.OverrideAt(p.Addr()).Offline())
+			in := instance{serviceRefOf(v.Key), p.Port, p.Healthy, p.Enabled, p.Registered != nil, drained, 0}
 			if drained {
 				in.KeptUntil = v.KeptUntil(p.Addr(), time.Now())
 			}
 			out.Registered = append(out.Registered, in)
 		}
-	}
-	for _, in := range r.s.offlineInstances() {
-		if in.absent && in.ip == ip && r.canRead(in.key) {
-			out.Absent = append(out.Absent, instance{
-				serviceRef: serviceRefOf(in.key), Port: in.port, Overridden: true, Drained: true, KeptUntil: in.keptUntil,
-			})
+		for _, in := range offlineInstancesOf(v) {
+			if in.absent && in.ip == ip {
+				out.Absent = append(out.Absent, instance{
+					serviceRef: serviceRefOf(in.key), Port: in.port, Overridden: true, Drained: true, KeptUntil: in.keptUntil,
+				})
+			}
 		}
 	}
-	for _, s := range r.subscriptions() {
-		if ipaddr.Equal(s.Addr.Addr().String(), ip) {
-			out.Subscribed = append(out.Subscribed, serviceRefOf(s.Key))
-		}
+	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
+	defer cancel()
+	subs, coverage := r.subscriptionsOf(ctx, ip)
+	for _, s := range subs {
+		out.Subscribed = append(out.Subscribed, serviceRefOf(s.Key))
 	}
-	for k, md5 := range r.s.cfg.Listeners.At(context.Background(), ip) {
+	listened, listenerCoverage := r.s.cfg.Listeners.At(context.Background(), ip)
+	out.Incomplete = max(coverage, listenerCoverage) != naming.Complete
+	for k, md5 := range listened {
 		if r.allowsConfig(auth.Read, k) {
 			out.Listens = append(out.Listens, config{k.Namespace, k.Group, k.DataID, r.s.cfg.Configs.Entry(k).Serves(ip, md5)})
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"nactor/internal/adminapi"
@@ -38,8 +39,9 @@ func (r *request) showHost() error {
 	defer cancel()
 	list := []adminapi.HostInstance{}
 	absent := []adminapi.HostInstance{}
-	for key := range r.readable(r.s.cfg.Reader.Services(namespace)) {
-		if v := r.s.cfg.Reader.View(key); v != nil {
+	withoutPort := address[:max(strings.LastIndexByte(address, ':'), 0)]
+	for v := range r.viewsOf(address, withoutPort) {
+		if namespace == "" || namespace == v.Key.Namespace {
 			list = append(list, r.hostInstances(ctx, v, address)...)
 			absent = append(absent, r.absentInstances(v, address)...)
 		}
@@ -154,20 +156,21 @@ type offlineInstance struct {
 }
 
 func (s *Server) offlineInstances() (list []offlineInstance) {
-	for key := range s.cfg.Reader.Services("") {
-		v := s.cfg.Reader.View(key)
-		if v == nil {
-			continue
+	for v := range s.views(s.cfg.Reader.Services("")) {
+		list = append(list, offlineInstancesOf(v)...)
+	}
+	return list
+}
+
+func offlineInstancesOf(v *naming.View) (list []offlineInstance) {
+	for _, in := range v.Instances {
+		if !in.Enabled {
+			list = append(list, offlineInstance{key: v.Key, ip: ipaddr.Canonical(in.IP), port: in.Port})
 		}
-		for _, in := range v.Instances {
-			if !in.Enabled {
-				list = append(list, offlineInstance{key: key, ip: ipaddr.Canonical(in.IP), port: in.Port})
-			}
-		}
-		for _, a := range absentOverrides(v) {
-			if o := v.Overrides[a]; o.Offline() && v.DataModel != naming.V1 { // 1.x brings a registration online
-				list = append(list, offlineInstance{key: key, ip: ipaddr.Canonical(a.IP), port: a.Port, absent: true, keptUntil: o.KeptAt(time.Now())})
-			}
+	}
+	for _, a := range absentOverrides(v) {
+		if o := v.Overrides[a]; o.Offline() && v.DataModel != naming.V1 { // 1.x brings a registration online
+			list = append(list, offlineInstance{key: v.Key, ip: ipaddr.Canonical(a.IP), port: a.Port, absent: true, keptUntil: o.KeptAt(time.Now())})
 		}
 	}
 	return list

@@ -42,7 +42,10 @@ func (r *request) subscribers() ([]naming.Subscription, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
-	all := r.s.cfg.Audience.SubscribersLike(ctx, key, everywhere)
+	all, err := untruncated(r.s.cfg.Audience.Subscriptions(ctx, naming.SubscriptionFilter{Service: key}, everywhere))
+	if err != nil {
+		return nil, err
+	}
 	all = slices.DeleteFunc(all, func(s naming.Subscription) bool { return !r.canRead(s.Key) })
 	for i, sub := range all {
 		if sub.Connection != "" { // Nacos lists 2.x clients by IP address, without the port

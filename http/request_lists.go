@@ -3,6 +3,7 @@ package http
 import (
 	"iter"
 
+	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 )
 
@@ -30,4 +31,14 @@ func mapSlice[T, R any](list []T, f func(T) R) []R {
 		out[i] = f(x)
 	}
 	return out
+}
+
+// untruncated returns a list from all nodes, or an error if a node has returned only a part of its own.
+// Nacos's responses have no field that could say so.
+func untruncated[T any](list T, coverage naming.Coverage) (T, error) {
+	if coverage == naming.Truncated {
+		return list, errdefs.Unavailable("another node has returned only a part of this list, because it is slow or runs an older release: " +
+			"retry later, or narrow the request")
+	}
+	return list, nil
 }

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -31,6 +32,7 @@ func complete(c Config) Config {
 		}
 		return views
 	}
+	c.ServicesOf = func(...string) []naming.Key { return slices.Collect(c.Reader.Services("")) }
 	if c.SameUser == nil {
 		c.SameUser = func(_, _ netip.AddrPort) bool { return true }
 	}
@@ -129,15 +131,19 @@ func (c twoClients) Listeners(_ context.Context, k configs.Key) rollout.Listener
 // localListeners implements [ConfigListeners] for this node only.
 type localListeners struct{ *center.Service }
 
-func (l localListeners) Of(_ context.Context, k configs.Key) map[string]string { return l.Listeners(k) }
-func (l localListeners) At(_ context.Context, ip string) map[configs.Key]string {
-	return l.ListenedBy(ip)
+func (l localListeners) Of(_ context.Context, k configs.Key) (map[string]string, naming.Coverage) {
+	return l.Listeners(k), naming.Complete
+}
+
+func (l localListeners) At(_ context.Context, ip string) (map[configs.Key]string, naming.Coverage) {
+	return l.ListenedBy(ip), naming.Complete
 }
 
 // noLoader is the [Loader] of a node that serves no 2.x clients.
 type noLoader struct{}
 
 func (noLoader) Clients() []Client                                 { return nil }
+func (noLoader) Client(string) (Client, bool)                      { return Client{}, false }
 func (noLoader) Loads(context.Context) []ClientLoad                { return nil }
 func (noLoader) Reset(string, string)                              {}
 func (noLoader) Shrink(context.Context, string, int, string) error { return nil }

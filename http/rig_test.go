@@ -28,6 +28,7 @@ import (
 	"nactor/internal/naming/fsm"
 	"nactor/internal/naming/namingtest"
 	"nactor/internal/nodestate"
+	"nactor/internal/sys/ipaddr"
 	"nactor/test/harness/leaktest"
 )
 
@@ -35,6 +36,8 @@ func TestMain(m *testing.M) { leaktest.Main(m) }
 
 // registry is an in-memory fake of a node. It records every command.
 type registry struct {
+	coverage naming.Coverage // of the lists from all nodes
+
 	mu           sync.Mutex
 	layout       naming.Layout // of new services; the zero value is v2 only
 	now          naming.Instant
@@ -271,24 +274,38 @@ func grpcSubscription(port uint16) naming.Subscription {
 		Addr: netip.AddrPortFrom(netip.MustParseAddr("10.0.0.8"), port), Agent: "Nacos-Java-Client:v2.0.4", App: "shop", Connection: string(rune('a' + port%2))}}
 }
 
-func (f *registry) SubscribersLike(_ context.Context, like naming.Key, everywhere bool) []naming.Subscription {
+func (f *registry) Subscriptions(_ context.Context, filter naming.SubscriptionFilter, everywhere bool) ([]naming.Subscription, naming.Coverage) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var out []naming.Subscription
 	for key, subs := range f.subs {
 		for _, s := range subs {
-			if key.Like(like) {
-				out = append(out, naming.Subscription{Key: key, Subscriber: s})
-			}
+			out = append(out, naming.Subscription{Key: key, Subscriber: s})
 		}
 	}
-	if everywhere && remoteSubscription.Key.Like(like) {
-		out = append(out, remoteSubscription, remoteSubscription)
+	coverage := naming.Complete
+	if everywhere {
+		out, coverage = append(out, remoteSubscription, remoteSubscription, grpcSubscription(40001), grpcSubscription(40002)), f.coverage
 	}
-	if everywhere && grpcSubscription(1).Key.Like(like) {
-		out = append(out, grpcSubscription(40001), grpcSubscription(40002))
+	matches := filter.SubscriberMatcher()
+	return slices.DeleteFunc(out, func(s naming.Subscription) bool { return !filter.MatchesService(s.Key) || !matches(s.Subscriber) }), coverage
+}
+
+func (f *registry) Hosts(ctx context.Context) (hosts []string, _ naming.Coverage) {
+	subs, coverage := f.Subscriptions(ctx, naming.SubscriptionFilter{}, true)
+	for _, s := range subs {
+		hosts = append(hosts, s.Host())
 	}
-	return out
+	for key := range f.Services("") {
+		for _, in := range f.View(key).Instances {
+			hosts = append(hosts, ipaddr.Canonical(in.IP))
+		}
+		for _, in := range offlineInstancesOf(f.View(key)) {
+			hosts = append(hosts, in.ip)
+		}
+	}
+	slices.SortFunc(hosts, ipaddr.Compare)
+	return slices.Compact(hosts), coverage
 }
 
 func (f *registry) Subscribers(key naming.Key) []naming.Subscriber {

@@ -29,9 +29,12 @@ import (
 // Config holds the server's dependencies and settings. A dependency is required unless its comment
 // says that it may be nil.
 type Config struct {
-	Registry      naming.Registry
-	Reader        naming.Reader
-	Partition     func(int) []*naming.View // the views of a partition, in any order
+	Registry  naming.Registry
+	Reader    naming.Reader
+	Partition func(int) []*naming.View // the views of a partition, in any order
+	// ServicesOf returns, sorted, at least the services in which some addresses or connection IDs have
+	// an instance or an override.
+	ServicesOf    func(clients ...string) []naming.Key
 	DataModels    naming.DataModelReader
 	Subscriptions naming.Subscriptions
 	Audience      naming.SubscriberFinder

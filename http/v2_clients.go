@@ -66,39 +66,24 @@ type publishedInstance struct {
 	*naming.Instance
 }
 
-// publishedInstances yields the instances of the services that canRead accepts, with their client
-// IDs.
-func (s *Server) publishedInstances(canRead func(naming.Key) bool) iter.Seq2[string, publishedInstance] {
-	return func(yield func(string, publishedInstance) bool) {
-		for key := range s.cfg.Reader.Services("") {
-			v := s.cfg.Reader.View(key)
-			if v == nil || !canRead(key) {
-				continue
-			}
-			for _, in := range v.Instances {
-				if !yield(publisherID(in), publishedInstance{key, in}) {
-					return
-				}
+// views yields the views of those services that exist.
+func (s *Server) views(keys iter.Seq[naming.Key]) iter.Seq[*naming.View] {
+	return func(yield func(*naming.View) bool) {
+		for key := range keys {
+			if v := s.cfg.Reader.View(key); v != nil && !yield(v) {
+				return
 			}
 		}
 	}
 }
 
-// localSubscriptions yields this node's subscriptions to the services that canRead accepts, with
-// their client IDs.
-func (s *Server) localSubscriptions(canRead func(naming.Key) bool) iter.Seq2[string, naming.Subscription] {
-	return func(yield func(string, naming.Subscription) bool) {
-		for _, ns := range s.namespaces() {
-			for _, sub := range s.cfg.Audience.SubscribersLike(context.Background(), naming.Key{Namespace: ns}, false) {
-				if canRead(sub.Key) && !yield(subscriberID(sub.Subscriber), sub) {
-					return
-				}
-			}
-		}
-	}
+// viewsOf yields the services that the caller may read, and in which some addresses or connection IDs
+// may have an instance or an override.
+func (r *request) viewsOf(clients ...string) iter.Seq[*naming.View] {
+	return r.s.views(r.readable(slices.Values(r.s.cfg.ServicesOf(clients...))))
 }
 
-// namespaces returns the namespaces that may have subscribers.
+// namespaces returns the namespaces that were created, or have services.
 func (s *Server) namespaces() []string {
 	list := append([]string{naming.DefaultNamespace}, s.cfg.Reader.Namespaces()...)
 	for _, ns := range s.cfg.Settings.Namespaces() {
@@ -112,11 +97,16 @@ func (s *Server) namespaces() []string {
 // accepts.
 func (s *Server) clientIDs(canRead func(naming.Key) bool) map[string]bool {
 	ids := map[string]bool{}
-	for id := range s.publishedInstances(canRead) {
-		ids[id] = true
+	for v := range s.views(filterSeq(s.cfg.Reader.Services(""), canRead)) {
+		for _, in := range v.Instances {
+			ids[publisherID(in)] = true
+		}
 	}
-	for id := range s.localSubscriptions(canRead) {
-		ids[id] = true
+	subs, _ := s.cfg.Audience.Subscriptions(context.Background(), naming.SubscriptionFilter{}, false)
+	for _, sub := range subs {
+		if canRead(sub.Key) {
+			ids[subscriberID(sub.Subscriber)] = true
+		}
 	}
 	return ids
 }
@@ -182,16 +172,22 @@ func (r *request) findClient() (id string, list []publishedInstance, subs []nami
 	if r.err != nil {
 		return id, nil, nil, r.err
 	}
-	for clientID, p := range r.s.publishedInstances(r.canRead) {
-		if sameClientID(clientID, id) {
-			list = append(list, p)
+	clients := []string{naming.CanonicalClient(id)}
+	if _, ip, _ := splitClientID(id); !isConnection(id) {
+		clients = append(clients, ipaddr.Canonical(ip))
+	}
+	for v := range r.viewsOf(clients...) {
+		for _, in := range v.Instances {
+			if sameClientID(publisherID(in), id) {
+				list = append(list, publishedInstance{v.Key, in})
+			}
 		}
 	}
-	for clientID, sub := range r.s.localSubscriptions(r.canRead) {
-		if sameClientID(clientID, id) {
-			subs = append(subs, sub)
-		}
-	}
+	subs, _ = r.s.cfg.Audience.Subscriptions(context.Background(), naming.SubscriptionFilter{Clients: clients}, false)
+	subs = slices.DeleteFunc(subs, func(s naming.Subscription) bool {
+		return !r.canRead(s.Key) || !sameClientID(subscriberID(s.Subscriber), id)
+	})
+	slices.SortFunc(subs, func(a, b naming.Subscription) int { return a.Key.Compare(b.Key) })
 	switch {
 	case len(list) > 0:
 		return publisherID(list[0].Instance), list, subs, nil
@@ -242,10 +238,8 @@ func (r *request) client() (clientResponse, error) {
 	for _, sub := range subs {
 		out.App, out.Version = &sub.App, &sub.Agent
 	}
-	for _, c := range r.s.cfg.Loader.Clients() {
-		if c.ID == id {
-			out.IP, out.App, out.Version = c.ClientIP, &c.App, &c.Version
-		}
+	if c, ok := r.s.cfg.Loader.Client(id); ok {
+		out.IP, out.App, out.Version = c.ClientIP, &c.App, &c.Version
 	}
 	return out, nil
 }
@@ -365,9 +359,11 @@ func (r *request) subscriberClients() ([]naming.Subscription, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), inspectTimeout)
 	defer cancel()
-	list := slices.DeleteFunc(r.s.cfg.Audience.SubscribersLike(ctx, key, true), func(s naming.Subscription) bool {
-		return s.Key != key || !matches(s.Addr.Addr().String(), int(s.Addr.Port()))
-	})
+	list, err := untruncated(r.s.cfg.Audience.Subscriptions(ctx, naming.SubscriptionFilter{Service: key, Exact: true}, true))
+	if err != nil {
+		return nil, err
+	}
+	list = slices.DeleteFunc(list, func(s naming.Subscription) bool { return !matches(s.Addr.Addr().String(), int(s.Addr.Port())) })
 	byID := func(a, b naming.Subscription) int {
 		return cmp.Compare(subscriberID(a.Subscriber), subscriberID(b.Subscriber))
 	}

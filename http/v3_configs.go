@@ -250,7 +250,11 @@ func (r *request) configListenersV3() error {
 	if r.err != nil {
 		return r.err
 	}
-	return r.marshal(listenersV3{"config", r.s.cfg.Listeners.Of(context.Background(), key)})
+	status, err := untruncated(r.s.cfg.Listeners.Of(context.Background(), key))
+	if err != nil {
+		return err
+	}
+	return r.marshal(listenersV3{"config", status})
 }
 
 func (r *request) listenedConfigsV3() error {

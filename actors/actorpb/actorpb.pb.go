@@ -3411,6 +3411,7 @@ type ConfigListenersAnswer struct {
 	Listeners     []*ConfigListener      `protobuf:"bytes,2,rep,name=listeners,proto3" json:"listeners,omitempty"`
 	Processes     bool                   `protobuf:"varint,3,opt,name=processes,proto3" json:"processes,omitempty"` // as in the query
 	Exits         []*ConfigExit          `protobuf:"bytes,4,rep,name=exits,proto3" json:"exits,omitempty"`
+	Truncated     *bool                  `protobuf:"varint,5,opt,name=truncated,proto3,oneof" json:"truncated,omitempty"` // absent before 0.9.0, which returns at most 10,000 listeners
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3471,6 +3472,13 @@ func (x *ConfigListenersAnswer) GetExits() []*ConfigExit {
 		return x.Exits
 	}
 	return nil
+}
+
+func (x *ConfigListenersAnswer) GetTruncated() bool {
+	if x != nil && x.Truncated != nil {
+		return *x.Truncated
+	}
+	return false
 }
 
 // ConfigExit is a client that closed its connection while it listened.
@@ -4700,9 +4708,15 @@ func (x *StructureAnswer) GetRepaired() []*View {
 // SubscribersQuery requests a node's subscribers to the services that match a key. The response is
 // SubscribersAnswer.
 type SubscribersQuery struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Like          *Key                   `protobuf:"bytes,2,opt,name=like,proto3" json:"like,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Like  *Key                   `protobuf:"bytes,2,opt,name=like,proto3" json:"like,omitempty"`
+	// Since 0.9.0; see naming.SubscriptionFilter. A node without them finds nothing for an empty namespace.
+	Exact         bool     `protobuf:"varint,3,opt,name=exact,proto3" json:"exact,omitempty"`
+	Clients       []string `protobuf:"bytes,4,rep,name=clients,proto3" json:"clients,omitempty"`
+	Udp           bool     `protobuf:"varint,5,opt,name=udp,proto3" json:"udp,omitempty"`
+	Partition     uint32   `protobuf:"varint,6,opt,name=partition,proto3" json:"partition,omitempty"` // where to begin
+	Hosts         bool     `protobuf:"varint,7,opt,name=hosts,proto3" json:"hosts,omitempty"`         // list the addresses of all subscribers instead
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4751,10 +4765,49 @@ func (x *SubscribersQuery) GetLike() *Key {
 	return nil
 }
 
+func (x *SubscribersQuery) GetExact() bool {
+	if x != nil {
+		return x.Exact
+	}
+	return false
+}
+
+func (x *SubscribersQuery) GetClients() []string {
+	if x != nil {
+		return x.Clients
+	}
+	return nil
+}
+
+func (x *SubscribersQuery) GetUdp() bool {
+	if x != nil {
+		return x.Udp
+	}
+	return false
+}
+
+func (x *SubscribersQuery) GetPartition() uint32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *SubscribersQuery) GetHosts() bool {
+	if x != nil {
+		return x.Hosts
+	}
+	return false
+}
+
 type SubscribersAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Subscriptions []*Subscription        `protobuf:"bytes,2,rep,name=subscriptions,proto3" json:"subscriptions,omitempty"`
+	// The partition at which to go on, or 0 at the end. It is absent before 0.9.0: such a node has
+	// applied only "like", and returns at most 10,000.
+	Next          *uint32  `protobuf:"varint,3,opt,name=next,proto3,oneof" json:"next,omitempty"`
+	Hosts         []string `protobuf:"bytes,4,rep,name=hosts,proto3" json:"hosts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4799,6 +4852,20 @@ func (x *SubscribersAnswer) GetId() uint64 {
 func (x *SubscribersAnswer) GetSubscriptions() []*Subscription {
 	if x != nil {
 		return x.Subscriptions
+	}
+	return nil
+}
+
+func (x *SubscribersAnswer) GetNext() uint32 {
+	if x != nil && x.Next != nil {
+		return *x.Next
+	}
+	return 0
+}
+
+func (x *SubscribersAnswer) GetHosts() []string {
+	if x != nil {
+		return x.Hosts
 	}
 	return nil
 }
@@ -6031,12 +6098,15 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x14ConfigListenersQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x121\n" +
 	"\x04like\x18\x02 \x01(\v2\x1d.nactor.actors.ConfigListenerR\x04like\x12\x1c\n" +
-	"\tprocesses\x18\x03 \x01(\bR\tprocesses\"\xb3\x01\n" +
+	"\tprocesses\x18\x03 \x01(\bR\tprocesses\"\xe4\x01\n" +
 	"\x15ConfigListenersAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12;\n" +
 	"\tlisteners\x18\x02 \x03(\v2\x1d.nactor.actors.ConfigListenerR\tlisteners\x12\x1c\n" +
 	"\tprocesses\x18\x03 \x01(\bR\tprocesses\x12/\n" +
-	"\x05exits\x18\x04 \x03(\v2\x19.nactor.actors.ConfigExitR\x05exits\"R\n" +
+	"\x05exits\x18\x04 \x03(\v2\x19.nactor.actors.ConfigExitR\x05exits\x12!\n" +
+	"\ttruncated\x18\x05 \x01(\bH\x00R\ttruncated\x88\x01\x01B\f\n" +
+	"\n" +
+	"_truncated\"R\n" +
 	"\n" +
 	"ConfigExit\x12\x0e\n" +
 	"\x02ip\x18\x01 \x01(\tR\x02ip\x12\x10\n" +
@@ -6132,13 +6202,21 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x0fStructureAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12,\n" +
 	"\amissing\x18\x03 \x03(\v2\x12.nactor.actors.KeyR\amissing\x12/\n" +
-	"\brepaired\x18\x05 \x03(\v2\x13.nactor.actors.ViewR\brepairedJ\x04\b\x02\x10\x03J\x04\b\x04\x10\x05\"J\n" +
+	"\brepaired\x18\x05 \x03(\v2\x13.nactor.actors.ViewR\brepairedJ\x04\b\x02\x10\x03J\x04\b\x04\x10\x05\"\xc0\x01\n" +
 	"\x10SubscribersQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
-	"\x04like\x18\x02 \x01(\v2\x12.nactor.actors.KeyR\x04like\"f\n" +
+	"\x04like\x18\x02 \x01(\v2\x12.nactor.actors.KeyR\x04like\x12\x14\n" +
+	"\x05exact\x18\x03 \x01(\bR\x05exact\x12\x18\n" +
+	"\aclients\x18\x04 \x03(\tR\aclients\x12\x10\n" +
+	"\x03udp\x18\x05 \x01(\bR\x03udp\x12\x1c\n" +
+	"\tpartition\x18\x06 \x01(\rR\tpartition\x12\x14\n" +
+	"\x05hosts\x18\a \x01(\bR\x05hosts\"\x9e\x01\n" +
 	"\x11SubscribersAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12A\n" +
-	"\rsubscriptions\x18\x02 \x03(\v2\x1b.nactor.actors.SubscriptionR\rsubscriptions\"\xac\x01\n" +
+	"\rsubscriptions\x18\x02 \x03(\v2\x1b.nactor.actors.SubscriptionR\rsubscriptions\x12\x17\n" +
+	"\x04next\x18\x03 \x01(\rH\x00R\x04next\x88\x01\x01\x12\x14\n" +
+	"\x05hosts\x18\x04 \x03(\tR\x05hostsB\a\n" +
+	"\x05_next\"\xac\x01\n" +
 	"\fSubscription\x12$\n" +
 	"\x03key\x18\x01 \x01(\v2\x12.nactor.actors.KeyR\x03key\x12\x12\n" +
 	"\x04addr\x18\x02 \x01(\tR\x04addr\x12\x14\n" +
@@ -6424,7 +6502,9 @@ func file_actors_actorpb_actorpb_proto_init() {
 	file_actors_actorpb_actorpb_proto_msgTypes[27].OneofWrappers = []any{}
 	file_actors_actorpb_actorpb_proto_msgTypes[38].OneofWrappers = []any{}
 	file_actors_actorpb_actorpb_proto_msgTypes[39].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[43].OneofWrappers = []any{}
 	file_actors_actorpb_actorpb_proto_msgTypes[56].OneofWrappers = []any{}
+	file_actors_actorpb_actorpb_proto_msgTypes[62].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

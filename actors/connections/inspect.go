@@ -12,18 +12,16 @@ import (
 	"nactor/actors/actorpb"
 	"nactor/actors/query"
 	"nactor/actors/service"
+	"nactor/internal/adminapi"
 	"nactor/internal/naming"
 )
-
-// maxResults limits the actors, publications or subscriptions in one response.
-const maxResults = 10_000
 
 // Actors returns the client actors of all nodes; see [query.Querier.Actors].
 func (c *Clients) Actors(ctx context.Context, f query.Filter) (l query.Listing) {
 	if f.Active != nil && !*f.Active {
 		return l // a client actor is active for as long as its connection lasts
 	}
-	limit := min(max(f.Limit, 1), maxResults) // a limit of 0 would also skip the total
+	limit := min(max(f.Limit, 1), adminapi.MaxActors) // a limit of 0 would also skip the total
 	l.Silent = query.Everywhere(ctx, c.cfg.Querier, f.Node, func(id uint64) proto.Message {
 		return &actorpb.ClientsQuery{Id: id, Name: f.Name, Limit: uint32(limit), Sort: f.Sort}
 	}, func(node string, a *actorpb.ClientsAnswer) { l.Add(ClientKind, node, a.Total, a.GetRate(), a.Actors) })
@@ -35,7 +33,7 @@ func (c *Clients) Inspect(ctx context.Context, id string) (row query.Actor, stat
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	query.Everywhere(ctx, c.cfg.Querier, "", func(n uint64) proto.Message {
-		return &actorpb.ClientsQuery{Id: n, Name: id, Limit: maxResults, Inspect: true}
+		return &actorpb.ClientsQuery{Id: n, Name: id, Limit: 1, Inspect: true}
 	}, func(node string, a *actorpb.ClientsAnswer) {
 		for _, x := range a.Actors {
 			if x.Identity == id {
@@ -113,7 +111,7 @@ func (c *client) publications() (out []*actorpb.Publication) {
 			out = append(out, &actorpb.Publication{Key: actorpb.FromKey(key), Addr: actorpb.FromAddr(in.Addr())})
 		}
 	}
-	return out[:min(maxResults, len(out))]
+	return out
 }
 
 func (c *connection) subscriptions() (out []*actorpb.Key) {
@@ -122,5 +120,5 @@ func (c *connection) subscriptions() (out []*actorpb.Key) {
 	for _, key := range slices.SortedFunc(maps.Keys(c.subs), naming.Key.Compare) {
 		out = append(out, actorpb.FromKey(key))
 	}
-	return out[:min(maxResults, len(out))]
+	return out
 }

@@ -11,6 +11,7 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/service"
+	"nactor/internal/adminapi"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 )
@@ -115,10 +116,26 @@ func Compare(sort string) func(a, b service.Activation) int {
 	}
 }
 
-// First returns the messages for the first limit of a node's actors.
+// First returns the messages for the first limit of a node's actors. It reorders list.
 func First(list []service.Activation, sort string, limit uint32) (out []*actorpb.Activation) {
-	slices.SortFunc(list, Compare(sort))
-	for _, a := range list[:min(int(limit), len(list))] {
+	n, order := min(int(limit), len(list)), Compare(sort)
+	if n == 0 {
+		return nil
+	}
+	// Only candidates are sorted. They gather behind the best n so far, until there are as many.
+	slices.SortFunc(list[:n], order)
+	end := n
+	for i := n; i < len(list); i++ {
+		if order(list[i], list[n-1]) < 0 {
+			list[end], list[i] = list[i], list[end]
+			end++
+		}
+		if end == 2*n || i == len(list)-1 {
+			slices.SortFunc(list[:end], order)
+			end = n
+		}
+	}
+	for _, a := range list[:n] {
 		out = append(out, ToActivation(a))
 	}
 	return out
@@ -128,7 +145,7 @@ func First(list []service.Activation, sort string, limit uint32) (out []*actorpb
 func (a *Querier) Actors(ctx context.Context, f Filter) Listing {
 	var l Listing
 	l.Silent = Everywhere(ctx, a, f.Node, func(id uint64) proto.Message {
-		return &actorpb.ActorsQuery{Id: id, Name: f.Name, Limit: uint32(min(f.Limit, maxResults)), Active: f.Active, Sort: f.Sort}
+		return &actorpb.ActorsQuery{Id: id, Name: f.Name, Limit: uint32(min(f.Limit, adminapi.MaxActors)), Active: f.Active, Sort: f.Sort}
 	}, func(node string, m *actorpb.ActorsAnswer) { l.Add(service.Kind, node, m.Total, m.GetRate(), m.Actors) })
 	return l
 }

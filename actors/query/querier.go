@@ -17,11 +17,8 @@ import (
 // Inbox is the inbox for queries and their responses.
 const Inbox = "ask"
 
-// maxResults limits the items in one response.
-const maxResults = 10_000
-
-// MaxListeners is where a node truncates the listeners of a config.
-const MaxListeners = maxResults
+// OldMaxResults is where a node of release 0.8.0 truncates subscriptions and config listeners.
+const OldMaxResults = 10_000
 
 // Config holds the dependencies of a [Querier].
 type Config struct {

@@ -3,6 +3,7 @@ package query_test
 import (
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"net/netip"
 	"slices"
 	"sync"
@@ -16,6 +17,7 @@ import (
 	"nactor/actors/actorpb"
 	"nactor/actors/actorstest"
 	"nactor/actors/query"
+	grain "nactor/actors/service"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 	"nactor/internal/naming/fsm"
@@ -71,10 +73,10 @@ func TestSubscribersOfAllNodes(t *testing.T) {
 		n.SetTopology(actorstest.OwnedBy("a", "b", "silent"))
 		n.Views.Subscribe(mine.Key, mine.Subscriber)
 		n.Views.Subscribe(naming.Key{Namespace: "other", Group: "g", Name: "s1"}, mine.Subscriber)
-		if got := n.Querier.SubscribersLike(t.Context(), service(1), false); !slices.Equal(got, []naming.Subscription{mine}) {
+		if got, _ := n.Querier.Subscriptions(t.Context(), naming.SubscriptionFilter{Service: service(1)}, false); !slices.Equal(got, []naming.Subscription{mine}) {
 			t.Errorf("of this node: %v", got)
 		}
-		if got := n.Querier.SubscribersLike(t.Context(), service(1), true); !slices.Equal(got, []naming.Subscription{mine, theirs}) {
+		if got, _ := n.Querier.Subscriptions(t.Context(), naming.SubscriptionFilter{Service: service(1)}, true); !slices.Equal(got, []naming.Subscription{mine, theirs}) {
 			t.Errorf("of all nodes: %v", got)
 		}
 		n.Inboxes(nil)[query.Inbox]("b", &actorpb.SubscribersQuery{Id: 7, Like: actorpb.FromKey(service(1))})
@@ -325,4 +327,66 @@ func TestPassWebhookEvents(t *testing.T) {
 			}
 		}
 	})
+}
+
+// Another node's subscriptions arrive whole, however many it has. A node of release 0.8.0 filters only
+// by the pattern, and what it may have cut is reported.
+func TestManySubscriptionsOfAnotherNode(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const services, clients = 120, 100
+		var a, b *actorstest.Node
+		old := false
+		b = actorstest.Start(t, actors.Config{}, func(_, inbox string, m proto.Message) {
+			if answer, ok := m.(*actorpb.SubscribersAnswer); ok {
+				a.Inboxes(nil)[inbox]("b", answer)
+			}
+		})
+		a = startWithPeer(t, actors.Config{}, func(m proto.Message) proto.Message {
+			q := m.(*actorpb.SubscribersQuery)
+			if !old {
+				b.Inboxes(nil)[query.Inbox]("a", q)
+				return nil
+			}
+			list, _ := b.Views.Subscriptions(naming.SubscriptionFilter{}, 0, services*clients)
+			list = slices.DeleteFunc(list, func(s naming.Subscription) bool { return !s.Key.Like(q.Like.Naming()) })
+			return actorpb.FromSubscriptions(q.Id, list[:min(len(list), query.OldMaxResults)])
+		})
+		a.SetTopology(actorstest.OwnedBy("a", "b"))
+		keyOf := func(i int) naming.Key { return naming.Key{Namespace: "public", Group: "g", Name: fmt.Sprint("s", i)} }
+		for i := range services * clients {
+			addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, byte(i % clients)}), 1)
+			b.Views.SubscribeConn(keyOf(i/clients), naming.Subscriber{Addr: addr, Connection: addr.String()})
+		}
+		check := func(f naming.SubscriptionFilter, want int, wantCoverage naming.Coverage) {
+			t.Helper()
+			if got, coverage := a.Querier.Subscriptions(t.Context(), f, true); len(got) != want || coverage != wantCoverage {
+				t.Errorf("%+v, old %t: got %d with coverage %d, want %d with %d", f, old, len(got), coverage, want, wantCoverage)
+			}
+		}
+		check(naming.SubscriptionFilter{}, services*clients, naming.Complete)
+		check(naming.SubscriptionFilter{Clients: []string{"127.0.0.7"}}, services, naming.Complete)
+		check(naming.SubscriptionFilter{UDP: true}, 0, naming.Complete)
+		for _, old = range []bool{false, true} {
+			check(naming.SubscriptionFilter{Service: keyOf(1), Exact: true}, clients, naming.Complete)
+			if hosts, coverage := a.Querier.Hosts(t.Context()); len(hosts) != clients || hosts[10] != "127.0.0.10" || (coverage == naming.Truncated) != old {
+				t.Errorf("old %t: got the hosts %v with coverage %d", old, hosts, coverage)
+			}
+		}
+		check(naming.SubscriptionFilter{}, query.OldMaxResults, naming.Truncated)
+	})
+}
+
+func TestFirstEqualsSortedPrefix(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for size := range 40 {
+		var list []grain.Activation
+		for _, i := range random.Perm(size) {
+			list = append(list, grain.Activation{Identity: fmt.Sprint(i), Mailbox: random.Int64N(3)})
+		}
+		want := slices.SortedFunc(slices.Values(list), query.Compare("mailbox"))[:min(size, size%7*2)]
+		got := query.First(list, "mailbox", uint32(size%7*2))
+		if !slices.EqualFunc(got, want, func(m *actorpb.Activation, a grain.Activation) bool { return m.Identity == a.Identity }) {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
 }

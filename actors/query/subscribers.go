@@ -2,7 +2,9 @@ package query
 
 import (
 	"context"
+	"math"
 	"slices"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 
@@ -12,29 +14,127 @@ import (
 
 var _ naming.SubscriberFinder = (*Querier)(nil)
 
-// SubscribersLike implements [naming.SubscriberFinder]. A node that does not respond in time is
-// skipped, since its subscribers are about to move to another. Each remote node returns at most
-// maxResults.
-func (a *Querier) SubscribersLike(ctx context.Context, like naming.Key, everywhere bool) []naming.Subscription {
-	all := a.cfg.Views.SubscribersLike(like)
-	if everywhere {
-		All(ctx, a, "", func(id uint64) proto.Message {
-			return &actorpb.SubscribersQuery{Id: id, Like: actorpb.FromKey(like)}
-		}, func(_ string, m *actorpb.SubscribersAnswer) { all = append(all, m.Naming()...) })
+// subscriptionsPage is about how many subscriptions one message has. It is not less than OldMaxResults,
+// because a node of release 0.8.0 reads only the first page.
+const subscriptionsPage = OldMaxResults
+
+// Subscriptions implements [naming.SubscriberFinder].
+func (a *Querier) Subscriptions(ctx context.Context, f naming.SubscriptionFilter, clusterWide bool) ([]naming.Subscription, naming.Coverage) {
+	local, _ := a.cfg.Views.Subscriptions(f, 0, math.MaxInt)
+	if !clusterWide {
+		return local, naming.Complete
 	}
-	return all
+	remote, coverage := fromPeers(a, func(node string) ([]naming.Subscription, naming.Coverage) { return a.subscriptionsAt(ctx, node, f) })
+	return append(local, remote...), coverage
+}
+
+// Hosts implements [naming.SubscriberFinder].
+func (a *Querier) Hosts(ctx context.Context) ([]string, naming.Coverage) {
+	remote, coverage := fromPeers(a, func(node string) (hosts []string, _ naming.Coverage) {
+		m, err := One[*actorpb.SubscribersAnswer](ctx, a, node, func(id uint64) proto.Message {
+			return &actorpb.SubscribersQuery{Id: id, Like: &actorpb.Key{}, Hosts: true}
+		})
+		if err != nil {
+			return nil, naming.NodeSilent
+		}
+		if m.Next != nil {
+			return m.Hosts, naming.Complete
+		}
+		list, coverage := a.subscriptionsAtOldNode(ctx, node, naming.SubscriptionFilter{}, m)
+		for _, s := range list {
+			hosts = append(hosts, s.Host())
+		}
+		return hosts, coverage
+	})
+	return a.cfg.Views.Hosts(remote), coverage
 }
 
 // MayHaveUDPSubscribers reports whether any node has one, or too many subscribers to tell.
 func (a *Querier) MayHaveUDPSubscribers(ctx context.Context) bool {
-	return slices.ContainsFunc(a.cfg.Views.Namespaces(), func(namespace string) bool {
-		all := a.SubscribersLike(ctx, naming.Key{Namespace: namespace}, true)
-		return len(all) >= maxResults || slices.ContainsFunc(all, func(s naming.Subscription) bool { return s.Connection == "" })
+	list, coverage := a.Subscriptions(ctx, naming.SubscriptionFilter{UDP: true}, true)
+	return len(list) > 0 || coverage == naming.Truncated
+}
+
+// fromPeers calls list for all other nodes at once, and joins the results.
+func fromPeers[T any](a *Querier, list func(node string) ([]T, naming.Coverage)) (all []T, worst naming.Coverage) {
+	var mu sync.Mutex
+	var wg sync.WaitGroup
+	for _, node := range a.cfg.Nodes() {
+		wg.Go(func() {
+			part, coverage := list(node)
+			mu.Lock()
+			defer mu.Unlock()
+			all, worst = append(all, part...), max(worst, coverage)
+		})
+	}
+	wg.Wait()
+	return all, worst
+}
+
+func (a *Querier) subscriptionsPage(ctx context.Context, node string, f naming.SubscriptionFilter, partition uint32) (*actorpb.SubscribersAnswer, error) {
+	return One[*actorpb.SubscribersAnswer](ctx, a, node, func(id uint64) proto.Message {
+		return &actorpb.SubscribersQuery{Id: id, Like: actorpb.FromKey(f.Service), Exact: f.Exact, Clients: f.Clients, Udp: f.UDP, Partition: partition}
 	})
+}
+
+// subscriptionsAt reads all pages of another node.
+func (a *Querier) subscriptionsAt(ctx context.Context, node string, f naming.SubscriptionFilter) ([]naming.Subscription, naming.Coverage) {
+	m, err := a.subscriptionsPage(ctx, node, f, 0)
+	if err != nil {
+		return nil, naming.NodeSilent
+	}
+	if m.Next == nil {
+		return a.subscriptionsAtOldNode(ctx, node, f, m)
+	}
+	list := m.Naming()
+	for m.GetNext() != 0 {
+		m, err = a.subscriptionsPage(ctx, node, f, m.GetNext())
+		if err != nil {
+			return list, naming.Truncated
+		}
+		list = append(list, m.Naming()...)
+	}
+	return list, naming.Complete
+}
+
+// subscriptionsAtOldNode completes the first response of a node of release 0.8.0. Such a node searches
+// one namespace at a time, and knows no filter but the pattern.
+func (a *Querier) subscriptionsAtOldNode(
+	ctx context.Context, node string, f naming.SubscriptionFilter, first *actorpb.SubscribersAnswer,
+) (list []naming.Subscription, coverage naming.Coverage) {
+	matches := f.SubscriberMatcher()
+	add := func(m *actorpb.SubscribersAnswer) {
+		list = append(list, slices.DeleteFunc(m.Naming(), func(s naming.Subscription) bool {
+			return !f.MatchesService(s.Key) || !matches(s.Subscriber)
+		})...)
+		if len(m.Subscriptions) >= OldMaxResults {
+			coverage = naming.Truncated
+		}
+	}
+	if f.Service.Namespace != "" {
+		add(first)
+		return list, coverage
+	}
+	namespaces := append(a.cfg.Views.Namespaces(), naming.DefaultNamespace)
+	slices.Sort(namespaces)
+	for _, namespace := range slices.Compact(namespaces) {
+		m, err := a.subscriptionsPage(ctx, node, naming.SubscriptionFilter{Service: naming.Key{Namespace: namespace}}, 0)
+		if err != nil {
+			return list, naming.Truncated
+		}
+		add(m)
+	}
+	return list, coverage
 }
 
 // subscribers lists the subscribers of this node.
 func (a *Querier) subscribers(_ context.Context, q *actorpb.SubscribersQuery) *actorpb.SubscribersAnswer {
-	list := a.cfg.Views.SubscribersLike(q.Like.Naming())
-	return actorpb.FromSubscriptions(q.Id, list[:min(maxResults, len(list))])
+	if q.Hosts {
+		return &actorpb.SubscribersAnswer{Hosts: a.cfg.Views.SubscriberHosts(), Next: new(uint32(0))}
+	}
+	f := naming.SubscriptionFilter{Service: q.Like.Naming(), Exact: q.Exact, Clients: q.Clients, UDP: q.Udp}
+	list, next := a.cfg.Views.Subscriptions(f, int(min(q.Partition, naming.Partitions)), subscriptionsPage)
+	m := actorpb.FromSubscriptions(q.Id, list)
+	m.Next = new(uint32(next))
+	return m
 }

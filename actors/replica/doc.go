@@ -9,5 +9,6 @@
 //   - reset.go discards what is too stale to merge.
 //   - durable.go applies what the store has committed.
 //   - health.go combines the stored and the replicated health of persistent instances.
+//   - names.go and hosts.go index the services by name and by client.
 //   - partition.go exports checksums and contents for anti-entropy.
 package replica

@@ -22,6 +22,7 @@ import (
 type Views struct {
 	shards [naming.Partitions]shard
 	names  names
+	hosts  hostIndex
 
 	stored [naming.RevisionSlots]atomic.Pointer[naming.Revision]
 
@@ -59,15 +60,16 @@ func (s *Views) DeleteTimeout(in *naming.Instance) time.Duration {
 // shard holds the services of one partition.
 type shard struct {
 	sync.RWMutex
-	entries   map[naming.Key]*entry
-	expiring  map[naming.Key]*entry // the entries with something that will expire; usually few
-	connected map[*entry]struct{}   // the entries that have had an instance registered over a connection
-	changed   []change              // since [Views.TakeChanged]; may have removed services and duplicates
-	round     uint64                // counts calls of TakeChanged; an entry is recorded once per round
-	tracking  bool                  // whether changed is maintained
-	sum       uint64                // checksum of the versions and health states of the listed instances
-	model     atomic.Uint32         // the serving data model; written under the lock
-	changes   atomic.Uint64         // counts the published views
+	entries    map[naming.Key]*entry
+	expiring   map[naming.Key]*entry // the entries with something that will expire; usually few
+	connected  map[*entry]struct{}   // the entries that have had an instance registered over a connection
+	changed    []change              // since [Views.TakeChanged]; may have removed services and duplicates
+	round      uint64                // counts calls of TakeChanged; an entry is recorded once per round
+	tracking   bool                  // whether changed is maintained
+	sum        uint64                // checksum of the versions and health states of the listed instances
+	model      atomic.Uint32         // the serving data model; written under the lock
+	changes    atomic.Uint64         // counts the published views
+	subscribed atomic.Uint64         // counts the changes of subscribers
 
 	sharingHost map[naming.Key]*naming.View // the views in which instances share an ip:port; usually few
 }
@@ -132,9 +134,10 @@ func (s *Views) reportUnavailable(key naming.Key, before, after *naming.View) {
 }
 
 // countSubscribers accounts for subscribers that a service has gained or lost. The shard is locked.
-func (s *Views) countSubscribers(key naming.Key, e *entry, gained int) {
+func (s *Views) countSubscribers(key naming.Key, sh *shard, e *entry, gained int) {
 	if gained != 0 {
 		s.subscribers.Add(int64(gained))
+		sh.subscribed.Add(1)
 		s.reportUnavailable(key, e.view, e.view)
 	}
 }
@@ -241,7 +244,7 @@ func (s *Views) Subscribe(key naming.Key, sub naming.Subscriber) {
 	e := sh.entry(key)
 	before := e.subs.Len()
 	isNew := e.subs.Subscribe(s.now(), sub)
-	s.countSubscribers(key, e, e.subs.Len()-before)
+	s.countSubscribers(key, sh, e, e.subs.Len()-before)
 	if before == 0 {
 		sh.reindex(key, e)
 	}
@@ -299,24 +302,60 @@ func (s *Views) EachUDPSubscription(visit func(naming.Key, netip.AddrPort)) {
 	}
 }
 
-// SubscribersLike returns the local subscriptions to services that match a key; see
-// [naming.SubscriberFinder].
-func (s *Views) SubscribersLike(like naming.Key) []naming.Subscription {
-	var out []naming.Subscription
-	for i := range s.shards {
-		sh := &s.shards[i]
-		sh.RLock()
-		for key, e := range sh.entries {
-			if e.subs.Len()+len(e.connSubs) == 0 || !key.Like(like) {
-				continue
-			}
-			for _, sub := range slices.AppendSeq(e.subs.All(), maps.Values(e.connSubs)) {
+// Subscriptions returns the local subscriptions that pass a filter. It begins at a partition, and stops
+// after the partition in which it has found limit. next is where to go on, or 0 at the end.
+func (s *Views) Subscriptions(f naming.SubscriptionFilter, partition, limit int) (out []naming.Subscription, next int) {
+	var candidates map[int][]naming.Key // by partition; nil for all services
+	switch {
+	case f.Exact:
+		candidates = map[int][]naming.Key{f.Service.Partition(): {f.Service}}
+	case len(f.Clients) > 0:
+		candidates = map[int][]naming.Key{}
+		for _, key := range s.ServicesOf(f.Clients...) {
+			candidates[key.Partition()] = append(candidates[key.Partition()], key)
+		}
+	}
+	matches := f.SubscriberMatcher()
+	collect := func(key naming.Key, e *entry) {
+		if e == nil || !f.MatchesService(key) {
+			return
+		}
+		for sub := range e.allSubscribers {
+			if matches(sub) {
 				out = append(out, naming.Subscription{Key: key, Subscriber: sub.Listed()})
 			}
 		}
+	}
+	for p := partition; p < naming.Partitions; p++ {
+		if len(out) >= limit {
+			return out, p
+		}
+		if candidates != nil && candidates[p] == nil {
+			continue
+		}
+		sh := &s.shards[p]
+		sh.RLock()
+		if candidates == nil {
+			for key, e := range sh.entries {
+				collect(key, e)
+			}
+		}
+		for _, key := range candidates[p] {
+			collect(key, sh.entries[key])
+		}
 		sh.RUnlock()
 	}
-	return out
+	return out, 0
+}
+
+// allSubscribers yields the subscribers of both kinds. The shard is locked.
+func (e *entry) allSubscribers(yield func(naming.Subscriber) bool) {
+	for _, sub := range e.subs.byID {
+		if !yield(sub.Subscriber) {
+			return
+		}
+	}
+	maps.Values(e.connSubs)(yield)
 }
 
 // SubscribeConn subscribes a connection to a service until UnsubscribeConn. The service need not
@@ -331,7 +370,7 @@ func (s *Views) SubscribeConn(key naming.Key, sub naming.Subscriber) {
 	}
 	before := len(e.connSubs)
 	e.connSubs[sub.Connection] = sub
-	s.countSubscribers(key, e, len(e.connSubs)-before)
+	s.countSubscribers(key, sh, e, len(e.connSubs)-before)
 }
 
 // UnsubscribeConn ends the subscription of a connection.
@@ -342,7 +381,7 @@ func (s *Views) UnsubscribeConn(key naming.Key, connection string) {
 	if e := sh.entries[key]; e != nil {
 		before := len(e.connSubs)
 		delete(e.connSubs, connection)
-		s.countSubscribers(key, e, len(e.connSubs)-before)
+		s.countSubscribers(key, sh, e, len(e.connSubs)-before)
 		sh.reindex(key, e)
 	}
 }
@@ -362,12 +401,13 @@ func (s *Views) SubscribedConns(key naming.Key) []string {
 // seconds.
 func (s *Views) ExpireSubscribers(ttl time.Duration) {
 	now := s.now()
+	s.hosts.dropIfIdle(now)
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.Lock()
 		for key, e := range sh.expiring {
 			if e.subs.Len() > 0 {
-				s.countSubscribers(key, e, -e.subs.Expire(now, ttl))
+				s.countSubscribers(key, sh, e, -e.subs.Expire(now, ttl))
 				sh.reindex(key, e)
 			}
 		}

@@ -239,6 +239,11 @@ func TestConcurrentUse(t *testing.T) {
 	}
 }
 
+func subscriptionsLike(s *Views, pattern naming.Key) []naming.Subscription {
+	list, _ := s.Subscriptions(naming.SubscriptionFilter{Service: pattern}, 0, 100)
+	return list
+}
+
 // The query matches substrings of names and groups; the services need not exist.
 func TestSubscribersLike(t *testing.T) {
 	s := New(func() naming.Instant { return 1 }, nil)
@@ -249,7 +254,7 @@ func TestSubscribersLike(t *testing.T) {
 		s.Subscribe(k, naming.Subscriber{App: "udp"})
 	}
 	s.SubscribeConn(key("n", "shop", "orders"), naming.Subscriber{Connection: "c"})
-	got := s.SubscribersLike(key("n", "sho", "der"))
+	got := subscriptionsLike(s, key("n", "sho", "der"))
 	if len(got) != 2 || got[0].Key != key("n", "shop", "orders") || got[1].Key != got[0].Key || got[0].Subscriber == got[1].Subscriber {
 		t.Errorf("%+v", got)
 	}
@@ -266,8 +271,8 @@ func TestPollingSubscriber(t *testing.T) {
 		polling.Polling = true
 		r.Subscribe(key, polling)
 	}
-	if pushed := r.SubscriberAddresses(key); r.takeNotices() != 0 || len(r.SubscribersLike(key)) != 3 || len(pushed) != 1 || pushed[0].String() != subscriber(1).Addr.String() {
-		t.Errorf("listed %v, pushed %v", r.SubscribersLike(key), pushed)
+	if pushed := r.SubscriberAddresses(key); r.takeNotices() != 0 || len(subscriptionsLike(r.Views, key)) != 3 || len(pushed) != 1 || pushed[0].String() != subscriber(1).Addr.String() {
+		t.Errorf("listed %v, pushed %v", subscriptionsLike(r.Views, key), pushed)
 	}
 }
 
@@ -276,7 +281,7 @@ func TestSubscriberIsListedByDeclaredAddress(t *testing.T) {
 	r, sub := newRig(naming.V2), subscriber(1)
 	sub.Connection, sub.Declared = "c", sub.Addr.Addr().Next()
 	r.SubscribeConn(key, sub)
-	if listed, pushed := r.SubscribersLike(key), r.SubscriberAddresses(key); listed[0].Addr.String() != "127.0.0.2:1" || pushed[0] != sub.Addr {
+	if listed, pushed := subscriptionsLike(r.Views, key), r.SubscriberAddresses(key); listed[0].Addr.String() != "127.0.0.2:1" || pushed[0] != sub.Addr {
 		t.Errorf("listed %v, pushed %v", listed, pushed)
 	}
 }

@@ -127,6 +127,9 @@ func (h *Host) List(substr string, rates map[naming.Key]uint64) (out []Activatio
 			entries = append(entries, &entry{key: key})
 		}
 	}
+	if substr == "" {
+		out = make([]Activation, 0, len(entries))
+	}
 	for _, e := range entries {
 		e.mu.Lock()
 		a := e.row(now)

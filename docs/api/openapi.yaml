@@ -4016,6 +4016,7 @@ paths:
                   data:
                     type: object
                     properties:
+                      incomplete: {type: boolean, description: 'A node did not respond, or returned only a part of its clients.'}
                       count: {type: integer}
                       clients:
                         type: array
@@ -4154,6 +4155,7 @@ paths:
                   data:
                     type: object
                     properties:
+                      incomplete: {type: boolean, description: 'A node did not respond, or returned only a part of its clients.'}
                       registered:
                         type: array
                         items: {$ref: '#/components/schemas/ClientInstance'}

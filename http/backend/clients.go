@@ -28,12 +28,25 @@ func (l Loader) Clients() (out []http.Client) {
 		return nil
 	}
 	for _, c := range l.Server.Clients() {
-		out = append(out, http.Client{
-			ID: c.ID, Addr: c.Addr, ClientIP: c.ClientIP, Port: l.Port, Version: c.Version, App: c.App, Tenant: c.Tenant,
-			Labels: c.Labels, Since: c.Since, LastActive: c.LastActive,
-		})
+		out = append(out, l.clientOf(c))
 	}
 	return out
+}
+
+// Client implements [http.Loader].
+func (l Loader) Client(id string) (_ http.Client, found bool) {
+	if l.Server == nil {
+		return http.Client{}, false
+	}
+	c, found := l.Server.Client(id)
+	return l.clientOf(c), found
+}
+
+func (l Loader) clientOf(c grpc.ClientInfo) http.Client {
+	return http.Client{
+		ID: c.ID, Addr: c.Addr, ClientIP: c.ClientIP, Port: l.Port, Version: c.Version, App: c.App, Tenant: c.Tenant,
+		Labels: c.Labels, Since: c.Since, LastActive: c.LastActive,
+	}
 }
 
 // Loads implements [http.Loader].

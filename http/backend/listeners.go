@@ -10,6 +10,7 @@ import (
 	"nactor/http"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
+	"nactor/internal/naming"
 )
 
 // configListeners lists the config listeners of all nodes. It implements [http.ConfigListeners].
@@ -45,8 +46,20 @@ func (l configListeners) respond(_ context.Context, q *actorpb.ConfigListenersQu
 			out.Listeners = append(out.Listeners, &actorpb.ConfigListener{Ip: ip, Md5: md5})
 		}
 	}
-	out.Listeners = out.Listeners[:min(query.MaxListeners, len(out.Listeners))]
+	out.Truncated = new(len(out.Listeners) > maxListeners)
+	out.Listeners = out.Listeners[:min(maxListeners, len(out.Listeners))]
 	return out
+}
+
+// maxListeners limits the size of a message. A node has fewer connections, unless their limits were raised.
+const maxListeners = 100_000
+
+// truncated reports whether a node may have more listeners than it has returned.
+func truncated(m *actorpb.ConfigListenersAnswer) bool {
+	if m.Truncated == nil {
+		return len(m.Listeners) >= query.OldMaxResults
+	}
+	return *m.Truncated
 }
 
 func keyOf(l *actorpb.ConfigListener) configs.Key {
@@ -54,25 +67,32 @@ func keyOf(l *actorpb.ConfigListener) configs.Key {
 }
 
 // queryPeers queries the other nodes, skipping those that do not respond in time.
-func (l configListeners) queryPeers(ctx context.Context, filter *actorpb.ConfigListener, add func(*actorpb.ConfigListener)) {
-	query.All(ctx, l.querier, "", func(id uint64) proto.Message {
+func (l configListeners) queryPeers(ctx context.Context, filter *actorpb.ConfigListener, add func(*actorpb.ConfigListener)) (coverage naming.Coverage) {
+	silent := query.All(ctx, l.querier, "", func(id uint64) proto.Message {
 		return &actorpb.ConfigListenersQuery{Id: id, Like: filter}
 	}, func(_ string, m *actorpb.ConfigListenersAnswer) {
 		for _, x := range m.Listeners {
 			add(x)
 		}
+		if truncated(m) {
+			coverage = naming.Truncated
+		}
 	})
+	if len(silent) > 0 {
+		coverage = max(coverage, naming.NodeSilent)
+	}
+	return coverage
 }
 
-func (l configListeners) Of(ctx context.Context, k configs.Key) map[string]string {
+func (l configListeners) Of(ctx context.Context, k configs.Key) (map[string]string, naming.Coverage) {
 	all := l.local.Listeners(k)
 	filter := &actorpb.ConfigListener{Namespace: k.Namespace, Group: k.Group, DataId: k.DataID}
-	l.queryPeers(ctx, filter, func(x *actorpb.ConfigListener) { all[x.Ip] = x.Md5 })
-	return all
+	coverage := l.queryPeers(ctx, filter, func(x *actorpb.ConfigListener) { all[x.Ip] = x.Md5 })
+	return all, coverage
 }
 
-func (l configListeners) At(ctx context.Context, ip string) map[configs.Key]string {
+func (l configListeners) At(ctx context.Context, ip string) (map[configs.Key]string, naming.Coverage) {
 	all := l.local.ListenedBy(ip)
-	l.queryPeers(ctx, &actorpb.ConfigListener{Ip: ip}, func(x *actorpb.ConfigListener) { all[keyOf(x)] = x.Md5 })
-	return all
+	coverage := l.queryPeers(ctx, &actorpb.ConfigListener{Ip: ip}, func(x *actorpb.ConfigListener) { all[keyOf(x)] = x.Md5 })
+	return all, coverage
 }

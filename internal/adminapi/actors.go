@@ -49,6 +49,9 @@ type IncompleteNode struct {
 	Reason string `json:"reason"`
 }
 
+// MaxActors is how far the pages of an [ActorList] reach.
+const MaxActors = 100_000
+
 // NodeSilent is the reason of an [IncompleteNode]. The console translates it.
 const NodeSilent = "did not respond: its actors may be missing"
 

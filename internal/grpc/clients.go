@@ -29,14 +29,29 @@ type ClientInfo struct {
 func (s *Server) Clients() []ClientInfo {
 	var out []ClientInfo
 	for _, c := range s.allClients() {
-		t := c.transport
-		out = append(out, ClientInfo{
-			ID: t.id, Addr: t.remote, ClientIP: c.clientIP(), Version: c.version, App: c.app, Tenant: c.tenant, Labels: c.labels,
-			Since: c.connectedAt, LastActive: time.Unix(0, t.lastActive.Load()),
-		})
+		out = append(out, c.info())
 	}
 	slices.SortFunc(out, func(a, b ClientInfo) int { return cmp.Compare(a.ID, b.ID) })
 	return out
+}
+
+// Client returns the connected client with an ID.
+func (s *Server) Client(id string) (_ ClientInfo, found bool) {
+	s.mu.Lock()
+	c := s.clients[id]
+	s.mu.Unlock()
+	if c == nil {
+		return ClientInfo{}, false
+	}
+	return c.info(), true
+}
+
+func (c *client) info() ClientInfo {
+	t := c.transport
+	return ClientInfo{
+		ID: t.id, Addr: t.remote, ClientIP: c.clientIP(), Version: c.version, App: c.app, Tenant: c.tenant, Labels: c.labels,
+		Since: c.connectedAt, LastActive: time.Unix(0, t.lastActive.Load()),
+	}
 }
 
 // Count returns the number of connected clients, and how many of them have the label source=sdk.

@@ -78,14 +78,6 @@ type Subscription struct {
 	Subscriber
 }
 
-// SubscriberFinder looks up subscribers, like Nacos's SubscribeManager.
-type SubscriberFinder interface {
-	// SubscribersLike returns the subscriptions to services whose key matches like (see
-	// [Key.Like]), which need not exist. It queries all nodes that respond if clusterWide is set,
-	// and only this node otherwise. The result is unordered and may contain duplicates.
-	SubscribersLike(ctx context.Context, like Key, clusterWide bool) []Subscription
-}
-
 // Settings are the durable, cluster-wide settings: switches and namespaces.
 type Settings interface {
 	// Switches returns the current switches. The caller must not modify them.

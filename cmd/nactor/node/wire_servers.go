@@ -156,6 +156,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		Registry:      n.adopter.HTTP(n.takeover.HTTP(n.bridge.Registry())),
 		Reader:        n.views,
 		Partition:     n.views.Partition,
+		ServicesOf:    n.views.ServicesOf,
 		Subscriptions: n.views,
 		DataModels:    querier,
 		Audience:      querier,

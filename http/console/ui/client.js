@@ -5,6 +5,7 @@ import { t, number } from './i18n.js'
 import { get } from './api.js'
 import { namespaceId, Namespace } from './namespace.js'
 import { RecentEvents } from './events.js'
+import { Incomplete } from './clients.js'
 import { ActionButton } from './form.js'
 import { mayWriteService } from './access.js'
 import { keptUntil } from './override.js'
@@ -61,7 +62,8 @@ function HostActions({ ip, instances }) {
     ${offline > 0 && html`<${Badge} kind="warn">${count}<//>`}</div>`
 }
 
-export const view = ({ registered, subscribed, listens }, { name }) => html`
+export const view = ({ registered, subscribed, listens, incomplete }, { name }) => html`
+  ${incomplete && html`<${Incomplete} />`}
   <${HostActions} ip=${name} instances=${registered} />
   <${Section} head=${t('Registered instances')} rows=${registered}
     name=${s => s.namespace + s.group + s.serviceName + s.port}

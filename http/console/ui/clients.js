@@ -20,12 +20,17 @@ export const load = (query, signal) =>
 export const Client = ({ ip, children }) =>
   html`<a class="code" href=${link('client', { name: ip })}>${children ?? ip}</a>`
 
+// Incomplete warns that the clients of a node are missing.
+export const Incomplete = () =>
+  html`<p class="note" role="status">${t('A node did not report all of its clients, so subscriptions and listeners may be missing.')}</p>`
+
 const address = ({ ip, offline }) => html`<span><${Client} ip=${ip} />${' '}
   ${offline > 0 && html`<${Badge} kind="warn">${t('{n} offline', { n: number(offline) })}<//>`}</span>`
 
 const watchLink = ip => isIP(ip) && html`<a href=${link('client', { name: ip })}>${t('View configurations watched by {ip}', { ip })}</a>`
 
-export const view = ({ count, clients }, query) => html`
+export const view = ({ count, clients, incomplete }, query) => html`
+  ${incomplete && html`<${Incomplete} />`}
   <p>${t('Clients that register instances or subscribe to services. To find a client that only reads configurations, enter its full IP address.')}</p>
   <div class="filters"><${Filter} name="q" label=${t('Address')} />
     <${CheckboxFilter} name="offline" label=${t('Offline only')} /></div>

@@ -682,6 +682,7 @@ export default {
   'Now': '当前',
   'off': '关',
   'not running': '未运行',
+  'A node did not report all of its clients, so subscriptions and listeners may be missing.': '有节点未报告其全部客户端，因此可能缺少部分订阅和监听。',
   'Offline only': '仅显示已下线',
   'online': '已上线',
   'overridden': '已覆盖',
