@@ -27,7 +27,7 @@ func backupRows() []row {
 
 func (r *request) backupServer() *server.Server {
 	c := &r.s.cfg
-	return &server.Server{Registry: c.Registry, Reader: c.Reader, Settings: c.Settings, Configs: c.Configs, Access: c.Access}
+	return &server.Server{Registry: c.Registry, Reader: c.Reader, Settings: c.Settings, Configs: c.Configs, Access: c.Access, Cursors: &r.s.backupCursors}
 }
 
 // listContents responds with the next objects of one kind after a given ID. An empty list marks the

@@ -14,6 +14,7 @@ import (
 	"github.com/fasthttp/router"
 	"github.com/valyala/fasthttp"
 
+	backup "nactor/internal/backup/server"
 	"nactor/internal/logging"
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
@@ -21,7 +22,8 @@ import (
 
 // Server is the HTTP server of a node.
 type Server struct {
-	sharedLists sharedLists
+	sharedLists   sharedLists
+	backupCursors backup.Cursors
 
 	cfg          Config
 	fast         *fasthttp.Server

@@ -25,20 +25,23 @@ func objectID(p *configs.HistoryEntry) string {
 }
 
 func (s *Server) listHistory(after string) (out []*backup.Object, err error) {
-	keys, err := s.Configs.HistoryKeys(configs.FullHistory)
+	keys, save, err := resume(s.Cursors, position{backup.Histories, after}, func() ([]configs.Key, error) {
+		all, err := s.Configs.HistoryKeys(configs.FullHistory)
+		lastID := func(k configs.Key) string { return backup.HistoryID(k, math.MaxInt64) }
+		return sortedAfter(slices.Values(all), lastID, after), err
+	})
 	if err != nil {
 		return nil, err
 	}
-	lastID := func(k configs.Key) string { return backup.HistoryID(k, math.MaxInt64) }
 	entries, bytes := 0, 0
-	for key := range sortedAfter(slices.Values(keys), lastID, after) {
+	for i, key := range keys {
 		list, _, err := s.Configs.FullHistory(key, 0, math.MaxInt32)
 		if err != nil {
 			return nil, err
 		}
 		var h *backup.History
 		size, count := 0, 0 // of h
-		for p := range sortedAfter(slices.Values(list), objectID, after) {
+		for _, p := range sortedAfter(slices.Values(list), objectID, after) {
 			p, err = s.Configs.HistoryEntry(key.Group, key.DataID, p.ID)
 			if err != nil {
 				return nil, err
@@ -50,6 +53,7 @@ func (s *Server) listHistory(after string) (out []*backup.Object, err error) {
 			sameKind := h != nil && gray == (len(h.GrayEntries) > 0)
 			if !sameKind || size+p.Size() > maxHistoryBytes || count == maxHistoryEntries {
 				if entries >= maxObjects || bytes > maxBytes {
+					save(out, i)
 					return out, nil
 				}
 				h = &backup.History{Namespace: key.Namespace, Group: key.Group, DataID: key.DataID}

@@ -29,6 +29,8 @@ type Server struct {
 	// InRollout, if set, reports whether a config's beta release belongs to a rollout. Such a release is
 	// not listed: restored, it would serve content that nothing watches, or that was rolled back.
 	InRollout func(configs.Key) bool
+	// Cursors makes the later pages of a listing cheap. It may be nil.
+	Cursors *Cursors
 }
 
 // Page size limits.
@@ -98,50 +100,9 @@ func (s *Server) List(kind backup.Kind, after string) ([]*backup.Object, error) 
 
 // Contents yields all objects of a kind.
 func (s *Server) Contents(kind backup.Kind) iter.Seq2[*backup.Object, error] {
-	return backup.Pages(func(after string) ([]*backup.Object, error) { return s.List(kind, after) })
-}
-
-// withID pairs a value with its ID.
-type withID[T any] struct {
-	id    string
-	value T
-}
-
-// sortedAfter yields the items with IDs greater than after, in ID order.
-func sortedAfter[T any](list iter.Seq[T], id func(T) string, after string) iter.Seq[T] {
-	return func(yield func(T) bool) {
-		for batch := nextBatch(list, id, after); len(batch) > 0; batch = nextBatch(list, id, batch[len(batch)-1].id) {
-			for _, n := range batch {
-				if !yield(n.value) {
-					return
-				}
-			}
-		}
-	}
-}
-
-// nextBatch returns up to maxObjects items with the smallest IDs greater than after, in order. It
-// avoids sorting a million services for every page.
-func nextBatch[T any](list iter.Seq[T], id func(T) string, after string) []withID[T] {
-	var out []withID[T]
-	cutoff := "" // the largest ID in the batch, once it is full
-	sortAndTrim := func() {
-		slices.SortFunc(out, func(a, b withID[T]) int { return strings.Compare(a.id, b.id) })
-		if len(out) >= maxObjects {
-			out = out[:maxObjects]
-			cutoff = out[maxObjects-1].id
-		}
-	}
-	for x := range list {
-		if n := (withID[T]{id(x), x}); n.id > after && (cutoff == "" || n.id < cutoff) {
-			out = append(out, n)
-			if len(out) == 2*maxObjects {
-				sortAndTrim()
-			}
-		}
-	}
-	sortAndTrim()
-	return out
+	own := *s
+	own.Cursors = &Cursors{}
+	return backup.Pages(func(after string) ([]*backup.Object, error) { return own.List(kind, after) })
 }
 
 // Config returns a config, or nil if it has been removed or is the beta release of a rollout.
@@ -161,8 +122,11 @@ func (s *Server) Config(name configs.Name) (*backup.Object, error) {
 }
 
 func (s *Server) listConfigs(after string) (out []*backup.Object, err error) {
+	names, save, _ := resume(s.Cursors, position{backup.Configs, after}, func() ([]configs.Name, error) {
+		return sortedAfter(slices.Values(s.Configs.Names()), backup.ConfigID, after), nil
+	})
 	bytes := 0
-	for name := range sortedAfter(slices.Values(s.Configs.Names()), backup.ConfigID, after) {
+	for i, name := range names {
 		o, err := s.Config(name)
 		if err != nil {
 			return nil, err
@@ -173,6 +137,7 @@ func (s *Server) listConfigs(after string) (out []*backup.Object, err error) {
 		out = append(out, o)
 		bytes += len(o.Config.Content) + len(o.Config.Schema)
 		if bytes > maxBytes || len(out) == maxObjects {
+			save(out, i+1)
 			break
 		}
 	}
@@ -180,8 +145,11 @@ func (s *Server) listConfigs(after string) (out []*backup.Object, err error) {
 }
 
 func (s *Server) listServices(after string) (out []*backup.Object) {
+	keys, save, _ := resume(s.Cursors, position{backup.Services, after}, func() ([]naming.Key, error) {
+		return sortedAfter(s.Reader.Services(""), naming.Key.String, after), nil
+	})
 	instances := 0
-	for key := range sortedAfter(s.Reader.Services(""), naming.Key.String, after) {
+	for i, key := range keys {
 		v := s.Reader.View(key).As(naming.V1) // with the twins that 2.0 hides
 		if v == nil {
 			continue
@@ -200,6 +168,7 @@ func (s *Server) listServices(after string) (out []*backup.Object) {
 		out = append(out, &backup.Object{Service: service})
 		instances += len(v.Instances)
 		if instances > 10*maxObjects || len(out) == maxObjects {
+			save(out, i+1)
 			break
 		}
 	}

@@ -4,7 +4,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
+
+	"nactor/internal/backup"
+	"nactor/internal/configs"
+	"nactor/internal/configs/center"
+	"nactor/internal/configs/configstest"
 )
 
 func TestSortedAfter(t *testing.T) {
@@ -20,10 +26,62 @@ func TestSortedAfter(t *testing.T) {
 			if from > 0 {
 				after = sorted[from-1]
 			}
-			got := slices.Collect(sortedAfter(slices.Values(ids), func(id string) string { return id }, after))
+			got := sortedAfter(slices.Values(ids), func(id string) string { return id }, after)
 			if !slices.Equal(got, sorted[from:]) {
 				t.Errorf("%d of %d come after %q, want %d", len(got), count, after, count-from)
 			}
+		}
+	}
+}
+
+// countingStore counts how often all keys of the history are read.
+type countingStore struct {
+	configs.Store
+	listings int
+}
+
+func (s *countingStore) HistoryKeys(scope configs.HistoryScope) ([]configs.Key, error) {
+	s.listings++
+	return s.Store.HistoryKeys(scope)
+}
+
+// A listing reads the keys once, gets the same pages without its cursor, and never uses the keys of an
+// earlier listing.
+func TestCursors(t *testing.T) {
+	store := &countingStore{Store: &configstest.Memory{}}
+	service, err := center.New(center.Config{Store: store})
+	if err != nil {
+		t.Fatal(err)
+	}
+	publish := func(dataID string) {
+		p := &configs.Publish{Name: configs.Name{Key: configs.NewKey("", "G", dataID)}, Content: strings.Repeat("x", maxBytes/2+1)}
+		if err := service.Publish(t.Context(), p); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, dataID := range []string{"a", "b", "c", "d", "e"} {
+		publish(dataID)
+	}
+	list := func(s *Server, kind backup.Kind) (ids []string) {
+		for o, err := range backup.Pages(func(after string) ([]*backup.Object, error) { return s.List(kind, after) }) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			ids = append(ids, o.ID())
+		}
+		return ids
+	}
+	s := &Server{Configs: service, Cursors: &Cursors{}}
+	for i, kind := range []backup.Kind{backup.Configs, backup.Histories} {
+		if _, err := s.List(kind, ""); err != nil { // abandoned
+			t.Fatal(err)
+		}
+		publish(fmt.Sprint("f", i))
+		want := list(&Server{Configs: service}, kind)
+		store.listings = 0
+		// The empty page at the end reads the keys again.
+		if got := list(s, kind); len(got) != 6+i || !slices.Equal(got, want) || store.listings > 2 {
+			t.Errorf("%s: got %v after reading the keys %d times, want %v", kind, got, store.listings, want)
 		}
 	}
 }
