@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"iter"
+	"math"
 	"net"
 	"strconv"
 	"strings"
@@ -42,7 +43,7 @@ func (r *request) exportConfigs() error {
 			return nil
 		}
 	} else {
-		found, err := r.matchingConfigs(true)
+		found, _, err := r.configPage(true, nil, nil, 1, math.MaxInt)
 		if err != nil {
 			return err
 		}

@@ -79,7 +79,8 @@ func (r *request) configCount(namespace string) int {
 	case !r.caller.CanList(auth.ConfigResource(all)):
 		return 0
 	}
-	return len(r.findReadable(configs.Search{Namespace: namespace}))
+	_, n := r.s.cfg.Configs.SearchPage(configs.Search{Namespace: namespace}, r.canReadResult, 1, 0)
+	return n
 }
 
 func (r *request) showCapacity() error {

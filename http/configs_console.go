@@ -54,6 +54,8 @@ func (r *request) configOrder() func(a, b center.SearchResult) int {
 	switch {
 	case param != "" && compare == nil:
 		r.setErr(errdefs.Invalid("sortBy must be dataId, modified or author, with a leading - for descending order"))
+	case param == "dataId": // the order of the keys
+		return nil
 	case descending:
 		return func(a, b center.SearchResult) int { return compare(b, a) }
 	}
@@ -140,15 +142,12 @@ func (r *request) listDeleted() error {
 	if r.err != nil {
 		return r.err
 	}
-	keys, err := r.s.cfg.Configs.HistoryKeys(configs.MainHistory)
+	keys, err := r.s.cfg.Configs.Deleted(search.Namespace)
 	if err != nil {
 		return err
 	}
 	keys = slices.DeleteFunc(keys, func(k configs.Key) bool {
-		e := r.s.cfg.Configs.Entry(k)
-		exists := e != nil && e.Main != nil
-		matches := k.Namespace == search.Namespace && naming.Match(search.Group, k.Group) && naming.Match(search.DataID, k.DataID)
-		return exists || !matches || !r.allowsConfig(auth.Read, k)
+		return !naming.Match(search.Group, k.Group) || !naming.Match(search.DataID, k.DataID) || !r.allowsConfig(auth.Read, k)
 	})
 	slices.SortFunc(keys, configs.Key.Compare)
 	items := []historyResponse{}

@@ -3,6 +3,7 @@ package http
 import (
 	"bytes"
 	"errors"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -199,19 +200,15 @@ func (r *request) searchConfigs() error {
 	}
 	size = min(size, maxPageSize)
 	blur := r.stringOr("search", "blur") == "blur"
-	found, err := r.matchingConfigs(blur)
+	page, total, err := r.configPage(blur, nil, order, no, size)
 	if err != nil {
 		return err
-	}
-	if order != nil {
-		slices.SortStableFunc(found, order)
 	}
 	type item struct {
 		configResponse
 		Type string `json:"type"`
 		*configStatus
 	}
-	page := pageOf(found, no, size)
 	if err := r.reservePage(len(page)); err != nil {
 		return err
 	}
@@ -251,27 +248,21 @@ func (r *request) searchConfigs() error {
 		Pages    int          `json:"pagesAvailable"`
 		Items    []item       `json:"pageItems"`
 		GrayOnly []configName `json:"grayOnly,omitempty"`
-	}{len(found), no, (len(found) + size - 1) / size, items, grayOnly})
+	}{total, no, (total + size - 1) / size, items, grayOnly})
 }
 
 // grayOnlyConfigs returns the matching configs that the caller may read, and that have gray releases
 // but no regular content. Nacos's searches omit them.
-func (r *request) grayOnlyConfigs(match func(configs.Key) bool) (keys []configs.Key) {
-	for _, n := range r.s.cfg.Configs.Names() {
-		if n.Variant == configs.Main || !match(n.Key) || !r.allowsConfig(auth.Read, n.Key) {
-			continue
-		}
-		if e := r.s.cfg.Configs.Entry(n.Key); e != nil && e.Main == nil {
-			keys = append(keys, n.Key)
-		}
-	}
-	slices.SortFunc(keys, configs.Key.Compare)
-	return slices.Compact(keys)
+func (r *request) grayOnlyConfigs(match func(configs.Key) bool) []configs.Key {
+	return slices.DeleteFunc(r.s.cfg.Configs.GrayOnly(), func(k configs.Key) bool { return !match(k) || !r.allowsConfig(auth.Read, k) })
 }
+
+func (r *request) canReadResult(f center.SearchResult) bool { return r.allowsConfig(auth.Read, f.Key) }
 
 // findReadable returns the configs that match q and that the caller may read.
 func (r *request) findReadable(q configs.Search) []center.SearchResult {
-	return slices.DeleteFunc(r.s.cfg.Configs.Search(q), func(f center.SearchResult) bool { return !r.allowsConfig(auth.Read, f.Key) })
+	found, _ := r.s.cfg.Configs.SearchPage(q, r.canReadResult, 1, math.MaxInt)
+	return found
 }
 
 // configSearch reads the search that the request describes. With blur, * in a name is a wildcard.
@@ -283,20 +274,41 @@ func (r *request) configSearch(blur bool) configs.Search {
 	}
 }
 
-// matchingConfigs runs the request's search, including its filters on type and content.
-func (r *request) matchingConfigs(blur bool) ([]center.SearchResult, error) {
+// configPage runs the request's search, including its filters on type and content, and returns one page
+// and the total. alsoTypes, if not empty, is one more filter. order is nil for the order of the keys.
+func (r *request) configPage(blur bool, alsoTypes []string, order func(a, b center.SearchResult) int, no, size int) (page []center.SearchResult, total int, err error) {
 	q, text := r.configSearch(blur), r.stringOr("config_detail", "")
 	if r.err != nil {
-		return nil, r.err
+		return nil, 0, r.err
 	}
-	found := r.findReadable(q)
-	if types := configs.SplitList(string(r.raw("types"))); len(types) > 0 && !r.emulates142() {
-		found = slices.DeleteFunc(found, func(f center.SearchResult) bool { return !slices.Contains(types, f.Type) })
+	var types []string
+	if !r.emulates142() {
+		types = configs.SplitList(string(r.raw("types")))
 	}
-	if text == "" {
-		return found, nil
+	var keep func(center.SearchResult) bool
+	if len(types)+len(alsoTypes) > 0 || !r.allowsConfig(auth.Read, keyPattern(q.Namespace, "", "")[0]) {
+		among := func(types []string, t string) bool { return len(types) == 0 || slices.Contains(types, t) }
+		keep = func(f center.SearchResult) bool {
+			return among(types, f.Type) && among(alsoTypes, f.Type) && r.canReadResult(f)
+		}
 	}
-	return r.filterByContent(found, text)
+	if text == "" && order == nil {
+		page, total = r.s.cfg.Configs.SearchPage(q, keep, no, size)
+		return page, total, nil
+	}
+	found, _ := r.s.cfg.Configs.SearchPage(q, keep, 1, math.MaxInt)
+	if text != "" {
+		found, err = r.filterByContent(found, text)
+	}
+	if order != nil {
+		slices.SortFunc(found, func(a, b center.SearchResult) int {
+			if c := order(a, b); c != 0 {
+				return c
+			}
+			return a.Key.Compare(b.Key)
+		})
+	}
+	return pageOf(found, no, size), len(found), err
 }
 
 // filterByContent returns the configs whose content matches pattern, in which * is a wildcard.

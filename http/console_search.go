@@ -85,10 +85,11 @@ func (r *request) search() error {
 
 func (r *request) searchMCPServers(text string, servers *ranking) error {
 	for _, ns := range r.mcpNamespaces() {
-		for s, err := range r.mcpSession(ns).List("*") {
-			if err != nil {
-				return err
-			}
+		list, err := r.mcpSession(ns).List("*")
+		if err != nil {
+			return err
+		}
+		for _, s := range list {
 			if containsLower(s.Name, text) {
 				servers.add(adminapi.SearchResult{Kind: "mcp", Namespace: cmp.Or(ns, naming.DefaultNamespace), Name: s.Name})
 			}

@@ -59,10 +59,12 @@ func (r *request) mcpNamespaces() []string {
 	if r.s.cfg.Functions != "" {
 		return nil
 	}
-	keys := r.s.cfg.Configs.Keys(func(k configs.Key) bool { return k.Group == mcp.VersionsGroup })
-	list := mapSlice(keys, func(k configs.Key) string { return k.Namespace })
+	list := slices.DeleteFunc(r.s.cfg.Configs.Namespaces(), func(ns string) bool {
+		_, servers := r.s.cfg.Configs.SearchPage(configs.Search{Namespace: ns, Group: mcp.VersionsGroup}, nil, 1, 0)
+		return servers == 0 || !r.canListMCP(r.mcpSession(ns))
+	})
 	slices.Sort(list)
-	return slices.DeleteFunc(slices.Compact(list), func(ns string) bool { return !r.canListMCP(r.mcpSession(ns)) })
+	return list
 }
 
 // searchesMCPServers reports whether a request lists the configs of MCP servers. Higress takes a
@@ -85,24 +87,26 @@ func (r *request) listMCPServers(s mcp.Session, sel mcp.Selector) error {
 	if r.err != nil {
 		return r.err
 	}
+	list, err := s.List(pattern)
+	if err != nil {
+		return err
+	}
 	var page []json.RawMessage
-	total := 0
-	for server, err := range s.List(pattern) {
+	for _, listed := range pageOf(list, no, size) {
+		server, err := s.Summary(listed)
 		if err != nil {
 			return err
 		}
-		onPage := total/size == no-1
-		total++
-		if !onPage {
+		if server == nil {
 			continue
 		}
-		item := r.mcpListItem(s, server)
+		item := r.mcpListItem(s, *server)
 		if err := r.reserveText(string(item)); err != nil {
 			return err
 		}
 		page = append(page, item)
 	}
-	return respondItems(r, page, total, no, size, func(item json.RawMessage) json.RawMessage { return item })
+	return respondItems(r, page, len(list), no, size, func(item json.RawMessage) json.RawMessage { return item })
 }
 
 func (r *request) mcpListItem(s mcp.Session, server mcp.Summary) json.RawMessage {

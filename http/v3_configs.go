@@ -3,7 +3,6 @@ package http
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -112,12 +111,11 @@ func (r *request) updateConfigMetadata() error {
 func (r *request) searchConfigsV3() error {
 	no, size := r.pageParams()
 	types := configs.SplitList(r.stringOr("type", ""))
-	found, err := r.matchingConfigs(r.stringOr("search", "blur") == "blur")
+	page, total, err := r.configPage(r.stringOr("search", "blur") == "blur", types, nil, no, size)
 	if err != nil {
 		return err
 	}
-	found = slices.DeleteFunc(found, func(f center.SearchResult) bool { return len(types) > 0 && !slices.Contains(types, f.Type) })
-	return respondItems(r, pageOf(found, no, size), len(found), no, size, configSummaryV3Of)
+	return respondItems(r, page, total, no, size, configSummaryV3Of)
 }
 
 func (r *request) listConfigsV3() error {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -157,7 +156,7 @@ func TestConcurrentReleases(t *testing.T) {
 				t.Error(err)
 			}
 			r.expect("a", "", tt.want)
-			if n := countListed(t, r.List("*")); n != 1 {
+			if n := countListed(t, r.Session, "*"); n != 1 {
 				t.Errorf("%d servers", n)
 			}
 		})
@@ -269,7 +268,7 @@ func TestMalformedConfigsFailOnlyTheirServer(t *testing.T) {
 		r.publish(keys[0].Group, dataID, tt.content)
 		r.expect("a", "", tt.want)
 		r.expect("b", "", "1 of 1*")
-		if n := countListed(t, r.List("b")); n != 1 {
+		if n := countListed(t, r.Session, "b"); n != 1 {
 			t.Errorf("%s: %d servers", tt.content, n)
 		}
 		if tt.suffix != versionsSuffix {
@@ -405,13 +404,11 @@ func TestFixedAddressesDoNotReturn(t *testing.T) {
 	}
 }
 
-func countListed(t *testing.T, list iter.Seq2[Summary, error]) (n int) {
+func countListed(t *testing.T, s Session, pattern string) int {
 	t.Helper()
-	for _, err := range list {
-		if err != nil {
-			t.Fatal(err)
-		}
-		n++
+	list, err := s.List(pattern)
+	if err != nil {
+		t.Fatal(err)
 	}
-	return n
+	return len(list)
 }

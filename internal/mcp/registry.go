@@ -14,9 +14,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
-	"strings"
 	"sync"
 
 	"nactor/internal/auth"
@@ -70,8 +68,7 @@ type Registry struct {
 	Services naming.Reader
 	Locks    *Locks      // nil if changes need no order
 	ReadOnly func() bool // reports whether Nacos 3.3 manages MCP servers in the database; may be nil
-	// hints has the ID last found for a name. Each use checks it, so a stale one only costs a search.
-	hints sync.Map
+	listings sync.Map    // by namespace; see listing.go
 }
 
 // Session is the registry as one request may use it. To write, set Editor and Do.
@@ -147,48 +144,6 @@ func (s Session) load(id string) (*entry, error) {
 	return e, nil
 }
 
-// all yields the servers of the namespace, the oldest first. It stops after an error.
-func (s Session) all() iter.Seq2[*entry, error] {
-	return func(yield func(*entry, error) bool) {
-		found := s.Configs.Search(configs.Search{Namespace: configs.Namespace(s.namespace), Group: VersionsGroup})
-		slices.SortStableFunc(found, func(a, b center.SearchResult) int { return cmp.Compare(a.ID, b.ID) })
-		for _, c := range found {
-			id, ok := strings.CutSuffix(c.DataID, versionsSuffix)
-			if !ok || c.MD5 == configs.UnreadableMD5 {
-				continue
-			}
-			e, err := s.load(id)
-			if err != nil {
-				yield(nil, err)
-				return
-			}
-			if e != nil && !yield(e, nil) {
-				return
-			}
-		}
-	}
-}
-
-// named returns the oldest server with a name, or nil.
-func (s Session) named(name string) (*entry, error) {
-	if id, ok := s.hints.Load(s.Resource(name)); ok {
-		if e, err := s.load(id.(string)); err != nil || e != nil && e.Name == name {
-			return e, err
-		}
-		s.hints.Delete(s.Resource(name))
-	}
-	for e, err := range s.all() {
-		if err != nil {
-			return nil, err
-		}
-		if e.Name == name {
-			s.hints.Store(s.Resource(name), e.ID)
-			return e, nil
-		}
-	}
-	return nil, nil
-}
-
 // get returns a version of a server on which the caller has a permission. If only the version is at
 // fault, it returns the server too. Only a caller who could have used a server learns of its absence.
 func (s Session) get(action auth.Action, sel Selector) (e *entry, v *spec, err error) {
@@ -240,25 +195,4 @@ func (s Session) Get(sel Selector) (*Detail, error) {
 		return nil, err
 	}
 	return d, nil
-}
-
-// List yields the servers that the caller may read and whose names match. * is a wildcard.
-func (s Session) List(pattern string) iter.Seq2[Summary, error] {
-	return func(yield func(Summary, error) bool) {
-		for e, err := range s.all() {
-			if err != nil {
-				yield(Summary{}, err)
-				return
-			}
-			if e.err != nil || !naming.Match(pattern, e.Name) || !s.allows(auth.Read, s.Resource(e.Name)) {
-				continue
-			}
-			if i := e.index(e.Latest); i >= 0 {
-				e.Version, e.VersionDetail = e.Latest, &e.Versions[i]
-			}
-			if !yield(e.Summary, nil) {
-				return
-			}
-		}
-	}
 }

@@ -87,8 +87,10 @@ func (s Session) repeats(d Draft, stored *spec) bool {
 
 // newEntry returns a server that has only its ID: the requested one, or else one that follows from its name.
 func (s Session) newEntry(v *Server) (*entry, error) {
-	inUse := func(k configs.Key) bool { return k.Group == VersionsGroup && k.DataID == v.ID+versionsSuffix }
-	if v.ID != "" && (len(v.ID) != 36 || uuid.Validate(v.ID) != nil || len(s.Configs.Keys(inUse)) > 0) {
+	inUse := func(namespace string) bool {
+		return len(s.Configs.Search(configs.Search{Namespace: namespace, Group: VersionsGroup, DataID: v.ID + versionsSuffix})) > 0
+	}
+	if v.ID != "" && (len(v.ID) != 36 || uuid.Validate(v.ID) != nil || slices.ContainsFunc(s.Configs.Namespaces(), inUse)) {
 		return nil, errdefs.Invalid("parameter `serverSpecification.id` must be a UUID that no other MCP server has")
 	}
 	for id := uuid.NewSHA1(uuid.Nil, []byte(s.namespace+"/"+v.Name)); ; id = uuid.NewSHA1(id, nil) {

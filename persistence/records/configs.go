@@ -101,6 +101,16 @@ func ChangedConfig(c file.Change) (k configs.Key, ok bool) {
 	return k, err == nil
 }
 
+// AffectedConfig is like [ChangedConfig], and also returns the config whose history gets an entry: that
+// may be all there is of a deleted config in a backup.
+func AffectedConfig(c file.Change) (k configs.Key, ok bool) {
+	if c.Payload != nil && IsHistory(c.Key) && bytes.Equal(c.Bucket, file.BucketSettings) {
+		k, _, err := parseHistoryKey(c.Key)
+		return k, err == nil
+	}
+	return ChangedConfig(c)
+}
+
 // configRecord is the JSON header of a stored config, and historyRecord that of a history entry.
 // The content follows after a newline, unescaped: JSON escaping could make it six times as long.
 type (

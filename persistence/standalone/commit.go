@@ -102,7 +102,7 @@ func (b *Store) notifyApplied(j job) {
 	}
 	var keys []configs.Key
 	for _, c := range j.Changes {
-		if k, ok := records.ChangedConfig(c); ok {
+		if k, ok := records.AffectedConfig(c); ok {
 			keys = append(keys, k)
 		}
 	}

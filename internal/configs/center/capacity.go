@@ -33,20 +33,16 @@ func (s *Service) UpdateCapacity(ctx context.Context, scope configs.Scope, edit 
 	return s.cfg.Store.UpdateCapacity(ctx, scope, edit)
 }
 
-func (s *Service) used(scope configs.Scope) (n int) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	if scope.Group == "" && scope.Namespace == "" {
+func (s *Service) used(scope configs.Scope) int {
+	if scope == (configs.Scope{}) {
+		s.mu.RLock()
+		defer s.mu.RUnlock()
 		return len(s.byID)
 	}
 	if scope.Namespace != "" {
-		return s.counts[scope.Namespace]
+		return s.Count(scope.Namespace)
 	}
-	for k, e := range s.entries {
-		if e.Main != nil && scope.Has(k) {
-			n++
-		}
-	}
+	_, n := s.SearchPage(configs.Search{Group: scope.Group}, nil, 1, 0)
 	return n
 }
 

@@ -46,11 +46,16 @@ func (s *Service) announcesAbsence(k configs.Key) bool {
 	return withdrawn || s.cfg.SharedStore
 }
 
-// readWithdrawal returns when the history says that a config was withdrawn (Unix ms), or 0. e is its
-// entry in the store.
-func (s *Service) readWithdrawal(k configs.Key, e *configs.Entry) (int64, error) {
+// withdrawal says how a config came to be missing. The zero value means that this is unknown.
+type withdrawal struct {
+	at      int64 // Unix ms
+	deleted bool  // the history of the main config ends with its deletion
+}
+
+// readWithdrawal returns what the history says about a config's withdrawal. e is its entry in the store.
+func (s *Service) readWithdrawal(k configs.Key, e *configs.Entry) (withdrawal, error) {
 	if s.cfg.SharedStore || e != nil && e.Main != nil {
-		return 0, nil
+		return withdrawal{}, nil
 	}
 	list, _, err := s.History(k, 0, 1)
 	withdraws := func(h *configs.HistoryEntry) bool { return h.Op == configs.Deleted }
@@ -59,13 +64,13 @@ func (s *Service) readWithdrawal(k configs.Key, e *configs.Entry) (int64, error)
 		withdraws = func(h *configs.HistoryEntry) bool { return h.Op != configs.Inserted }
 	}
 	if i := slices.IndexFunc(list, withdraws); i >= 0 {
-		return list[i].Modified, err
+		return withdrawal{list[i].Modified, list[i].Variant == configs.Main}, err
 	}
-	return 0, err
+	return withdrawal{}, err
 }
 
 // readWithdrawals is [Service.readWithdrawal] for all configs. It omits those that were not withdrawn.
-func (s *Service) readWithdrawals(all map[configs.Key]*configs.Entry) (map[configs.Key]int64, error) {
+func (s *Service) readWithdrawals(all map[configs.Key]*configs.Entry) (map[configs.Key]withdrawal, error) {
 	if s.cfg.SharedStore {
 		return nil, nil
 	}
@@ -73,28 +78,28 @@ func (s *Service) readWithdrawals(all map[configs.Key]*configs.Entry) (map[confi
 	if err != nil {
 		return nil, err
 	}
-	times := map[configs.Key]int64{}
+	found := map[configs.Key]withdrawal{}
 	for _, k := range keys {
-		at, err := s.readWithdrawal(k, all[k])
+		w, err := s.readWithdrawal(k, all[k])
 		if err != nil {
 			return nil, err
 		}
-		if at != 0 {
-			times[k] = at
+		if w.at != 0 {
+			found[k] = w
 		}
 	}
-	return times, nil
+	return found, nil
 }
 
 // trackWithdrawal updates s.withdrawn for a config's new entry. recorded is from [Service.readWithdrawal].
 // The changes count too, because the history of a large config is written after them. s.mu must be held.
-func (s *Service) trackWithdrawal(k configs.Key, e *configs.Entry, changes []change, recorded int64) {
+func (s *Service) trackWithdrawal(k configs.Key, e *configs.Entry, changes []change, recorded withdrawal) {
 	switch {
 	case s.cfg.SharedStore, e != nil && e.Main != nil:
 		delete(s.withdrawn, k)
 	case slices.ContainsFunc(changes, func(c change) bool { return c.before != nil }):
-		s.withdrawn[k] = time.Now().UnixMilli()
-	case recorded != 0:
+		s.withdrawn[k] = withdrawal{time.Now().UnixMilli(), recorded.deleted}
+	case recorded.at != 0:
 		s.withdrawn[k] = recorded
 	}
 }
@@ -104,5 +109,25 @@ func (s *Service) forgetWithdrawals() {
 	oldest := time.Now().Add(-s.cfg.HistoryRetention).UnixMilli()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	maps.DeleteFunc(s.withdrawn, func(_ configs.Key, at int64) bool { return at < oldest })
+	maps.DeleteFunc(s.withdrawn, func(_ configs.Key, w withdrawal) bool { return w.at < oldest })
+}
+
+// Deleted returns the deleted configs of a namespace that still have a history, in no particular order.
+func (s *Service) Deleted(namespace string) (keys []configs.Key, err error) {
+	if s.cfg.SharedStore { // others write its history, so only the store knows
+		keys, err = s.HistoryKeys(configs.MainHistory)
+		return slices.DeleteFunc(keys, func(k configs.Key) bool {
+			e := s.Entry(k)
+			exists := e != nil && e.Main != nil
+			return exists || k.Namespace != namespace
+		}), err
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	for k, w := range s.withdrawn {
+		if w.deleted && k.Namespace == namespace {
+			keys = append(keys, k)
+		}
+	}
+	return keys, nil
 }

@@ -107,6 +107,9 @@ func (l *Listener) AddTagged(k configs.Key, md5, tag string) (differs bool, err 
 		}
 		s.listens++
 		s.topics[k] = t
+		if len(l.topics) == 0 {
+			l.enroll()
+		}
 		l.topics[t] = struct{}{}
 		l.kind += t.hash
 	}
@@ -167,6 +170,26 @@ func (l *Listener) unsubscribe(t *topic) {
 	if len(t.copies) == 0 {
 		delete(l.service.topics, t.key)
 	}
+	if len(l.topics) == 0 {
+		l.disenroll()
+	}
+}
+
+// enroll adds the listener to those of its address.
+func (l *Listener) enroll() {
+	all, ip := l.service.listenersAt, l.String()
+	if all[ip] == nil {
+		all[ip] = map[*Listener]struct{}{}
+	}
+	all[ip][l] = struct{}{}
+}
+
+func (l *Listener) disenroll() {
+	all, ip := l.service.listenersAt, l.String()
+	delete(all[ip], l)
+	if len(all[ip]) == 0 {
+		delete(all, ip)
+	}
 }
 
 // ListenCount returns the number of (listener, config) pairs.
@@ -199,10 +222,10 @@ func (s *Service) ListenedBy(ip string) map[configs.Key]string {
 	out := map[configs.Key]string{}
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	for k, t := range s.topics {
-		for l, has := range t.copies {
-			if has.md5 != UnknownMD5 && ipaddr.Canonical(l.caller.IP) == ip {
-				out[k] = has.md5
+	for l := range s.listenersAt[ip] {
+		for t := range l.topics {
+			if md5 := t.copies[l].md5; md5 != UnknownMD5 {
+				out[t.key] = md5
 			}
 		}
 	}

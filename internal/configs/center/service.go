@@ -60,9 +60,14 @@ type Service struct {
 	entries map[configs.Key]*configs.Entry
 	byID    map[int64]configs.Key
 	counts  map[string]int // number of configs by namespace
-	topics  map[configs.Key]*topic
-	// withdrawn has the missing configs whose listeners are notified, with the time; see deletions.go.
-	withdrawn map[configs.Key]int64
+	index   index
+	// grayOnly has the keys of the entries without a main config.
+	grayOnly map[configs.Key]struct{}
+	topics   map[configs.Key]*topic
+	// listenersAt has the listeners that have a config, by canonical IP address.
+	listenersAt map[string]map[*Listener]struct{}
+	// withdrawn has the missing configs whose listeners are notified; see deletions.go.
+	withdrawn map[configs.Key]withdrawal
 	// listens is the number of (listener, topic) pairs.
 	listens    int
 	exits      exitLog
@@ -97,7 +102,8 @@ func New(cfg Config) (*Service, error) {
 	}
 	s := &Service{
 		cfg: cfg, entries: map[configs.Key]*configs.Entry{}, byID: map[int64]configs.Key{}, counts: map[string]int{},
-		topics: map[configs.Key]*topic{}, withdrawn: map[configs.Key]int64{},
+		topics: map[configs.Key]*topic{}, withdrawn: map[configs.Key]withdrawal{},
+		index: newIndex(), grayOnly: map[configs.Key]struct{}{}, listenersAt: map[string]map[*Listener]struct{}{},
 		dirty: dirtySet{wake: wake.New(), keys: map[configs.Key]bool{}, writing: map[configs.Key]int{}},
 	}
 	s.exits.id = rand.Uint64()
@@ -273,7 +279,7 @@ type update struct {
 }
 
 // put replaces an entry, and adds to u. withdrawn is from [Service.readWithdrawal].
-func (s *Service) put(k configs.Key, e *configs.Entry, withdrawn int64, u *update) {
+func (s *Service) put(k configs.Key, e *configs.Entry, withdrawn withdrawal, u *update) {
 	old := s.entries[k]
 	s.forgetPlainMD5s(k, old)
 	existed, exists := old != nil && old.Main != nil, e != nil && e.Main != nil
@@ -297,6 +303,12 @@ func (s *Service) put(k configs.Key, e *configs.Entry, withdrawn int64, u *updat
 			s.byID[e.Main.ID] = k
 			s.counts[k.Namespace]++
 		}
+	}
+	s.index.put(k, e)
+	if e != nil && !exists {
+		s.grayOnly[k] = struct{}{}
+	} else {
+		delete(s.grayOnly, k)
 	}
 	if !s.loaded {
 		s.trackWithdrawal(k, e, nil, withdrawn)
@@ -536,26 +548,6 @@ func (s *Service) importWhile(ctx context.Context, list []*configs.Publish, poli
 // committed reports whether a change is stored. A store may fail the request all the same, to have it repeated.
 func committed(err error) bool {
 	return err == nil || errors.As(err, new(interface{ Committed() }))
-}
-
-// SearchResult is a config that matches a search.
-type SearchResult struct {
-	configs.Key
-	*configs.Summary
-}
-
-// Search returns the matching configs, sorted by key.
-func (s *Service) Search(q configs.Search) []SearchResult {
-	var out []SearchResult
-	s.mu.RLock()
-	for k, e := range s.entries {
-		if e.Main != nil && q.Matches(k, e.Main) {
-			out = append(out, SearchResult{k, e.Main})
-		}
-	}
-	s.mu.RUnlock()
-	slices.SortFunc(out, func(a, b SearchResult) int { return a.Key.Compare(b.Key) })
-	return out
 }
 
 // ByID returns the key of the config with an ID.

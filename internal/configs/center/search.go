@@ -1,0 +1,140 @@
+package center
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/tidwall/btree"
+
+	"nactor/internal/configs"
+	"nactor/internal/naming"
+)
+
+// SearchResult is a config that matches a search.
+type SearchResult struct {
+	configs.Key
+	*configs.Summary
+}
+
+// index has the main configs in two orders. In one of them, the configs of a namespace, of a group or
+// with a data ID are adjacent, and sorted by key.
+type index struct {
+	byDataID, byGroup *btree.BTreeG[*SearchResult]
+	revision          uint64
+}
+
+// fields returns the fields of a key, the most significant first.
+type fields func(*configs.Key) [3]string
+
+func dataIDFirst(k *configs.Key) [3]string { return [3]string{k.Namespace, k.DataID, k.Group} }
+func groupFirst(k *configs.Key) [3]string  { return [3]string{k.Namespace, k.Group, k.DataID} }
+
+func newIndex() index {
+	tree := func(of fields) *btree.BTreeG[*SearchResult] {
+		return btree.NewBTreeGOptions(func(a, b *SearchResult) bool {
+			x, y := of(&a.Key), of(&b.Key)
+			return slices.Compare(x[:], y[:]) < 0
+		}, btree.Options{NoLocks: true})
+	}
+	return index{byDataID: tree(dataIDFirst), byGroup: tree(groupFirst)}
+}
+
+// put records a key's new entry, which may be nil.
+func (x *index) put(k configs.Key, e *configs.Entry) {
+	x.revision++
+	item := &SearchResult{Key: k}
+	if e == nil || e.Main == nil {
+		x.byDataID.Delete(item)
+		x.byGroup.Delete(item)
+		return
+	}
+	item.Summary = e.Main
+	x.byDataID.Set(item)
+	x.byGroup.Set(item)
+}
+
+// span is a range of positions in one order.
+type span struct {
+	tree       *btree.BTreeG[*SearchResult]
+	begin, end int
+}
+
+// narrow returns the configs that may match q, and whether all of them do.
+func (x *index) narrow(q configs.Search) (_ span, exact bool) {
+	isName := func(pattern string) bool { return pattern != "" && (!q.Blur || !strings.Contains(pattern, "*")) }
+	isAny := func(pattern string) bool { return pattern == "" || q.Blur && pattern == "*" }
+	tree, of, prefix := x.byDataID, fields(dataIDFirst), []string{q.Namespace}
+	switch {
+	case isName(q.DataID):
+		prefix, exact = append(prefix, q.DataID), isAny(q.Group)
+	case isName(q.Group):
+		tree, of = x.byGroup, groupFirst
+		prefix, exact = append(prefix, q.Group), isAny(q.DataID)
+	default:
+		exact = isAny(q.Group) && isAny(q.DataID)
+	}
+	compare := func(i int) int {
+		item, _ := tree.GetAt(i)
+		all := of(&item.Key)
+		return slices.Compare(all[:len(prefix)], prefix)
+	}
+	begin := sort.Search(tree.Len(), func(i int) bool { return compare(i) >= 0 })
+	end := sort.Search(tree.Len(), func(i int) bool { return compare(i) > 0 })
+	return span{tree, begin, end}, exact && q.AppName == "" && len(q.Tags) == 0
+}
+
+// matching yields the configs of the span that match q, and that keep accepts unless it is nil.
+func (s span) matching(q configs.Search, keep func(SearchResult) bool) iter.Seq[SearchResult] {
+	return func(yield func(SearchResult) bool) {
+		left := s.end - s.begin
+		if left == 0 {
+			return
+		}
+		first, _ := s.tree.GetAt(s.begin)
+		s.tree.Ascend(first, func(c *SearchResult) bool {
+			left--
+			matches := q.Matches(c.Key, c.Summary) && (keep == nil || keep(*c))
+			return (!matches || yield(*c)) && left > 0
+		})
+	}
+}
+
+// Search returns the matching configs, sorted by key.
+func (s *Service) Search(q configs.Search) []SearchResult {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	candidates, _ := s.index.narrow(q)
+	return slices.Collect(candidates.matching(q, nil))
+}
+
+// SearchPage returns page no (from 1) of [Service.Search], and the total. keep, if not nil, is one more
+// filter, and must not call the service. The configs of a namespace or a group are not scanned unless
+// there is another filter.
+func (s *Service) SearchPage(q configs.Search, keep func(SearchResult) bool, no, size int) (page []SearchResult, total int) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	candidates, exact := s.index.narrow(q)
+	if !exact || keep != nil {
+		return naming.PageOf(candidates.matching(q, keep), no, size)
+	}
+	total = candidates.end - candidates.begin
+	begin, end := naming.PageBounds(total, no, size)
+	return slices.Collect(span{candidates.tree, candidates.begin + begin, candidates.begin + end}.matching(q, nil)), total
+}
+
+// Revision returns a number that grows whenever the result of a search may have changed.
+func (s *Service) Revision() uint64 {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.index.revision
+}
+
+// GrayOnly returns the keys that have gray releases but no main config, sorted.
+func (s *Service) GrayOnly() []configs.Key {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return slices.SortedFunc(maps.Keys(s.grayOnly), configs.Key.Compare)
+}
