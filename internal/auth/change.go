@@ -14,16 +14,34 @@ type Change interface{ apply(*Tables) error }
 
 // Apply returns the accounts after a change.
 func (a *Accounts) Apply(c Change) (*Accounts, error) {
-	old := a.tables
-	t := Tables{slices.Clone(old.Users), slices.Clone(old.Roles), slices.Clone(old.Permissions), slices.Clone(old.Bindings)}
-	if err := c.apply(&t); err != nil {
+	t, err := a.tables.With(c)
+	if err != nil {
 		return nil, err
 	}
-	next := NewAccounts(t)
-	if a.HasAdmin() && !next.HasAdmin() && !byProvider(c) {
-		return nil, errdefs.Invalid("this is the last administrator: create another one first")
+	return NewAccounts(t), nil
+}
+
+// With returns the tables after a change, and does not modify t. Of several changes, only the result of
+// the last needs an index.
+func (t Tables) With(c Change) (Tables, error) {
+	next := Tables{slices.Clone(t.Users), slices.Clone(t.Roles), slices.Clone(t.Permissions), slices.Clone(t.Bindings)}
+	if r, ok := c.(Rebind); ok {
+		switch r.Change.(type) {
+		case AddRole, AddPermission, RemovePermission: // they end no token, and Rebind visits all users
+			c = r.Change
+		}
+	}
+	if err := c.apply(&next); err != nil {
+		return t, err
+	}
+	if t.hasAdmin() && !next.hasAdmin() && !byProvider(c) {
+		return t, errdefs.Invalid("this is the last administrator: create another one first")
 	}
 	return next, nil
+}
+
+func (t *Tables) hasAdmin() bool {
+	return slices.ContainsFunc(t.Roles, func(r Role) bool { return r.Name == AdminRole && t.user(r.User) >= 0 })
 }
 
 // CreateUser creates a user.
@@ -54,7 +72,7 @@ func (c CreateUser) apply(t *Tables) error {
 type FirstAdmin struct{ User }
 
 func (c FirstAdmin) apply(t *Tables) error {
-	if NewAccounts(*t).HasAdmin() {
+	if t.hasAdmin() {
 		return ErrHasAdmin
 	}
 	return MakeAdmin(c).apply(t)

@@ -1,12 +1,18 @@
 package records
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
 
 	"nactor/internal/auth"
 	"nactor/internal/document"
+	"nactor/internal/errdefs"
 	"nactor/internal/sys/wake"
 	"nactor/persistence/file"
 )
@@ -18,6 +24,28 @@ type Accounts struct {
 	documents Documents
 	current   document.Latest[*auth.Accounts]
 	changed   wake.Broadcast
+	// last is the document that was last read or computed. A change usually begins with it, and the
+	// watcher gets the one that a local change has just computed.
+	last atomic.Pointer[accountsVersion]
+
+	mu      sync.Mutex
+	waiting []*accountsChange // each belongs to a running call of Change
+	writer  chan struct{}     // a semaphore
+}
+
+// accountsChange is a change that waits to be written.
+type accountsChange struct {
+	auth.Change
+	ctx  context.Context
+	done chan error // capacity 1
+}
+
+// accountsVersion is a document with its decoded form.
+type accountsVersion struct {
+	value    []byte
+	accounts *auth.Accounts
+	// computed means that value was encoded from accounts, and so has no fields that this release does not know.
+	computed bool
 }
 
 // Documents is a store with a [DocumentLog].
@@ -34,7 +62,7 @@ const accountsDocument = "accounts"
 
 // OpenAccounts reads the accounts from a store and watches them for changes.
 func OpenAccounts(d Documents) (*Accounts, error) {
-	a := &Accounts{documents: d}
+	a := &Accounts{documents: d, writer: make(chan struct{}, 1)}
 	// If a later version cannot be decoded, the current accounts stay in effect.
 	if err := document.Watch(d, accountsDocument, a.install, func(error) {}); err != nil {
 		return nil, fmt.Errorf("read the users: %w", err)
@@ -44,12 +72,25 @@ func OpenAccounts(d Documents) (*Accounts, error) {
 
 // install makes a version current, unless a newer one already is.
 func (a *Accounts) install(value []byte, version uint64) error {
-	t, err := decodeAccounts(value, version)
-	if err != nil || !a.current.Update(auth.NewAccounts(t), version) {
+	v, err := a.decode(value, version)
+	if err != nil || !a.current.Update(v.accounts, version) {
 		return err
 	}
 	a.changed.Notify()
 	return nil
+}
+
+func (a *Accounts) decode(value []byte, version uint64) (*accountsVersion, error) {
+	if last := a.last.Load(); last != nil && len(value) > 0 && bytes.Equal(last.value, value) {
+		return last, nil
+	}
+	t, err := decodeAccounts(value, version)
+	if err != nil {
+		return nil, err
+	}
+	v := &accountsVersion{value: value, accounts: auth.NewAccounts(t)}
+	a.last.Store(v)
+	return v, nil
 }
 
 func decodeAccounts(value []byte, version uint64) (t auth.Tables, err error) {
@@ -71,27 +112,90 @@ func (a *Accounts) Accounts() *auth.Accounts {
 // Changed implements [auth.Store].
 func (a *Accounts) Changed() <-chan struct{} { return a.changed.Next() }
 
-// Change implements [auth.Store].
+// Change implements [auth.Store]. Each write replaces the whole document, and concurrent writes would
+// conflict. So one caller at a time writes all changes that are waiting, as those of a restore are.
 func (a *Accounts) Change(ctx context.Context, c auth.Change) error {
-	return a.documents.UpdateDocument(ctx, accountsDocument, func(old []byte, version uint64) ([]byte, error) {
-		t, err := decodeAccounts(old, version)
+	own := &accountsChange{c, ctx, make(chan error, 1)}
+	a.mu.Lock()
+	a.waiting = append(a.waiting, own)
+	a.mu.Unlock()
+	select {
+	case err := <-own.done:
+		return err
+	case a.writer <- struct{}{}:
+		if batch := a.take(own); len(batch) > 0 {
+			a.write(ctx, batch)
+		}
+		<-a.writer
+		return <-own.done
+	case <-ctx.Done():
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.waiting = slices.DeleteFunc(a.waiting, func(other *accountsChange) bool { return other == own })
+		return errdefs.Unavailable("the change was not written in time: %w; it may still take effect", ctx.Err())
+	}
+}
+
+// take removes and returns the waiting changes, unless an earlier writer has taken own.
+func (a *Accounts) take(own *accountsChange) (batch []*accountsChange) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if slices.Contains(a.waiting, own) {
+		batch, a.waiting = a.waiting, nil
+	}
+	return batch
+}
+
+// errAllRejected means that each change of a batch has an error of its own.
+var errAllRejected = errors.New("all changes were rejected")
+
+// write applies a batch in order, and reports the outcome to each change.
+func (a *Accounts) write(ctx context.Context, batch []*accountsChange) {
+	rejections := make([]error, len(batch))
+	err := a.documents.UpdateDocument(ctx, accountsDocument, func(old []byte, version uint64) ([]byte, error) {
+		before, err := a.decode(old, version)
 		if err != nil {
 			return nil, err
 		}
-		change := c // a retry may find a later version
-		if version == 0 {
-			change = auth.FirstEver(c)
+		t, changed := before.accounts.Stored(), false
+		for i, c := range batch {
+			change := c.Change
+			if version == 0 && !changed {
+				change = auth.FirstEver(change)
+			}
+			if expired(c.ctx) { // its caller has given up
+				rejections[i] = errdefs.Unavailable("the change could not be written in time; nothing was changed, try again")
+				continue
+			}
+			t, rejections[i] = t.With(change)
+			changed = changed || rejections[i] == nil
 		}
-		next, err := auth.NewAccounts(t).Apply(change)
-		if err != nil {
-			return nil, err
+		if !changed {
+			return nil, errAllRejected
 		}
-		value, err := json.Marshal(next.Stored())
-		if err != nil {
-			return nil, err
-		}
-		return file.WithUnknown(old, value, &auth.Tables{}), nil
+		return a.encode(t, before)
 	})
+	for i, c := range batch {
+		if err == nil || errors.Is(err, errAllRejected) { // otherwise the update may still be running
+			c.done <- rejections[i]
+		} else {
+			c.done <- err
+		}
+	}
+}
+
+// encode returns the document that follows another.
+func (a *Accounts) encode(t auth.Tables, before *accountsVersion) ([]byte, error) {
+	value, err := json.Marshal(t)
+	if err != nil {
+		return nil, err
+	}
+	stored := value
+	if !before.computed {
+		stored = file.WithUnknown(before.value, value, &auth.Tables{})
+	}
+	a.last.Store(&accountsVersion{stored, auth.NewAccounts(t), bytes.Equal(stored, value)})
+	return stored, nil
 }
 
 // Reload reloads the accounts from this node's database.
