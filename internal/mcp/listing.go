@@ -7,70 +7,81 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/configs"
-	"nactor/internal/configs/center"
 	"nactor/internal/naming"
 )
 
 // listing has the names of a namespace's servers, so that finding one does not read the others. It is
 // immutable.
 type listing struct {
-	revision uint64         // of the configs
-	servers  []Listed       // the oldest first
-	byID     map[string]int // position in servers
-	byName   map[string]int // position of the oldest
+	revision uint64   // of the configs
+	servers  []Listed // the oldest first
 }
 
 // Listed names a server.
 type Listed struct {
 	ID, Name  string
-	md5       string // of the config that Name is from
+	configID  int64 // grows with the time of creation
 	malformed bool
 }
 
 // listing returns the current listing. It reads only the servers that have changed since the last one.
 func (s Session) listing() (*listing, error) {
-	last := &listing{}
-	revision := s.Configs.Revision()
-	if cached, ok := s.listings.Load(s.namespace); ok {
-		last = cached.(*listing)
-		if last.revision == revision {
-			return last, nil
+	var last listing
+	cached, known := s.listings.Load(s.namespace)
+	if known {
+		last = *cached.(*listing)
+	}
+	revision, changed, complete := s.Configs.ChangedSince(last.revision)
+	if known && revision == last.revision {
+		return &last, nil
+	}
+	namespace := configs.Namespace(s.namespace)
+	if !known || !complete {
+		last.servers, changed = nil, nil
+		for _, c := range s.Configs.Search(configs.Search{Namespace: namespace, Group: VersionsGroup}) {
+			changed = append(changed, c.Key)
 		}
 	}
-	found := s.Configs.Search(configs.Search{Namespace: configs.Namespace(s.namespace), Group: VersionsGroup})
-	slices.SortStableFunc(found, func(a, b center.SearchResult) int { return cmp.Compare(a.ID, b.ID) })
-	next := &listing{revision, make([]Listed, 0, len(found)), make(map[string]int, len(found)), make(map[string]int, len(found))}
-	for _, c := range found {
-		id, ok := strings.CutSuffix(c.DataID, versionsSuffix)
-		if !ok || c.MD5 == configs.UnreadableMD5 {
-			continue
+	outdated := map[string]bool{}
+	for _, k := range changed {
+		if id, ok := strings.CutSuffix(k.DataID, versionsSuffix); ok && k.Group == VersionsGroup && k.Namespace == namespace {
+			outdated[id] = true
 		}
-		var server Listed
-		if i, known := last.byID[id]; known {
-			server = last.servers[i]
-		}
-		if server.md5 != c.MD5 || server.malformed { // the name of a malformed one is not from its content
-			e, err := s.load(id)
-			if err != nil {
-				return nil, err
-			}
-			if e == nil {
-				continue
-			}
-			server = Listed{id, e.Name, e.md5, e.err != nil}
-		}
-		next.byID[id] = len(next.servers)
-		if _, taken := next.byName[server.Name]; !taken {
-			next.byName[server.Name] = len(next.servers)
-		}
-		next.servers = append(next.servers, server)
 	}
-	if len(found) == 0 { // callers choose the namespace
+	servers, err := s.reread(last.servers, outdated)
+	if err != nil {
+		return nil, err
+	}
+	next := &listing{revision, servers}
+	if len(servers) == 0 { // callers choose the namespace
 		s.listings.Delete(s.namespace)
 	} else {
 		s.listings.Store(s.namespace, next)
 	}
 	return next, nil
+}
+
+// reread returns a list in which the servers with some IDs are current. It does not modify servers.
+func (s Session) reread(servers []Listed, ids map[string]bool) ([]Listed, error) {
+	if len(ids) == 0 {
+		return servers, nil
+	}
+	servers = slices.DeleteFunc(slices.Clone(servers), func(server Listed) bool { return ids[server.ID] })
+	for id := range ids {
+		c := s.Configs.Entry(s.config(VersionsGroup, id+versionsSuffix).Key)
+		if c == nil || c.Main == nil || c.Main.MD5 == configs.UnreadableMD5 {
+			continue
+		}
+		e, err := s.load(id)
+		if err != nil {
+			return nil, err
+		}
+		if e != nil {
+			servers = append(servers, Listed{id, e.Name, c.Main.ID, e.err != nil})
+		}
+	}
+	slices.SortFunc(servers, func(a, b Listed) int { return cmp.Or(cmp.Compare(a.configID, b.configID), strings.Compare(a.ID, b.ID)) })
+	return servers, nil
 }
 
 // named returns the oldest server with a name, or nil.
@@ -79,8 +90,8 @@ func (s Session) named(name string) (*entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	i, found := l.byName[name]
-	if !found {
+	i := slices.IndexFunc(l.servers, func(server Listed) bool { return server.Name == name })
+	if i < 0 {
 		return nil, nil
 	}
 	e, err := s.load(l.servers[i].ID)

@@ -46,6 +46,18 @@ func TestClusterConfigs(t *testing.T) {
 				}
 			}
 		}
+		// A restore writes only the history of a deleted config.
+		deleted := &configs.HistoryEntry{Key: configs.Key{Group: "G", DataID: "deleted"}, Op: configs.Deleted, Modified: 1}
+		if err := c.nodes[0].Configurations().Change(t.Context(), []configs.Name{{Key: deleted.Key}}, func([]*configs.Config) (configs.Changes, error) {
+			return configs.Changes{History: []*configs.HistoryEntry{deleted}}, nil
+		}); err != nil {
+			t.Fatal(err)
+		}
+		for j := range c.nodes {
+			if keys := <-notified[j]; len(keys) != 1 || keys[0] != deleted.Key {
+				t.Errorf("node %d notified of %v", j, keys)
+			}
+		}
 	})
 }
 

@@ -111,6 +111,14 @@ func AffectedConfig(c file.Change) (k configs.Key, ok bool) {
 	return ChangedConfig(c)
 }
 
+// AppendKey appends k unless it is the last key, as for the history entry that follows a config.
+func AppendKey(keys []configs.Key, k configs.Key) []configs.Key {
+	if len(keys) > 0 && keys[len(keys)-1] == k {
+		return keys
+	}
+	return append(keys, k)
+}
+
 // configRecord is the JSON header of a stored config, and historyRecord that of a history entry.
 // The content follows after a newline, unescaped: JSON escaping could make it six times as long.
 type (

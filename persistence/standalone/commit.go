@@ -103,7 +103,7 @@ func (b *Store) notifyApplied(j job) {
 	var keys []configs.Key
 	for _, c := range j.Changes {
 		if k, ok := records.AffectedConfig(c); ok {
-			keys = append(keys, k)
+			keys = records.AppendKey(keys, k)
 		}
 	}
 	if len(keys) > 0 {

@@ -23,8 +23,12 @@ type SearchResult struct {
 // with a data ID are adjacent, and sorted by key.
 type index struct {
 	byDataID, byGroup *btree.BTreeG[*SearchResult]
-	revision          uint64
+	revision          uint64                     // counts the changes
+	recent            [recentChanges]configs.Key // by revision, as a ring
 }
+
+// recentChanges is how far [Service.ChangedSince] reaches back.
+const recentChanges = 1024
 
 // fields returns the fields of a key, the most significant first.
 type fields func(*configs.Key) [3]string
@@ -44,6 +48,7 @@ func newIndex() index {
 
 // put records a key's new entry, which may be nil.
 func (x *index) put(k configs.Key, e *configs.Entry) {
+	x.recent[x.revision%recentChanges] = k
 	x.revision++
 	item := &SearchResult{Key: k}
 	if e == nil || e.Main == nil {
@@ -125,11 +130,19 @@ func (s *Service) SearchPage(q configs.Search, keep func(SearchResult) bool, no,
 	return slices.Collect(span{candidates.tree, candidates.begin + begin, candidates.begin + end}.matching(q, nil)), total
 }
 
-// Revision returns a number that grows whenever the result of a search may have changed.
-func (s *Service) Revision() uint64 {
+// ChangedSince returns the current revision, and the keys that may have changed since an earlier one.
+// complete is false if that was too long ago.
+func (s *Service) ChangedSince(earlier uint64) (revision uint64, keys []configs.Key, complete bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.index.revision
+	x := &s.index
+	if x.revision-earlier > recentChanges {
+		return x.revision, nil, false
+	}
+	for r := earlier; r < x.revision; r++ {
+		keys = append(keys, x.recent[r%recentChanges])
+	}
+	return x.revision, keys, true
 }
 
 // GrayOnly returns the keys that have gray releases but no main config, sorted.
