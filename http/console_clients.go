@@ -39,6 +39,11 @@ func (r *request) showClients() error {
 	if r.err != nil {
 		return r.err
 	}
+	if !offlineOnly && !r.canReadAll() {
+		if err := r.reserveAllClients(len(r.s.members())); err != nil {
+			return err
+		}
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*inspectTimeout) // a silent node takes half
 	defer cancel()
 	hosts, coverage := r.clientHosts(ctx, offlineOnly)

@@ -75,3 +75,11 @@ func (r *request) reserveResponse() error {
 	}
 	return nil
 }
+
+// reserveAllClients reserves memory for a request that collects all instances, and the subscriptions of
+// some nodes. Each node has about as many as this one.
+func (r *request) reserveAllClients(nodes int) error {
+	const instanceCost, subscriptionCost = 200, 400
+	n := r.s.cfg.Reader.Counts()
+	return r.reserveItem(n.Instances*instanceCost + nodes*n.Subscribers*subscriptionCost)
+}

@@ -317,7 +317,7 @@ func (s *Views) Subscriptions(f naming.SubscriptionFilter, partition, limit int)
 	}
 	matches := f.SubscriberMatcher()
 	collect := func(key naming.Key, e *entry) {
-		if e == nil || !f.MatchesService(key) {
+		if e == nil || e.subs.Len()+len(e.connSubs) == 0 || !f.MatchesService(key) {
 			return
 		}
 		for sub := range e.allSubscribers {
