@@ -12,7 +12,6 @@ import (
 	"nactor/actors/actorpb"
 	"nactor/actors/query"
 	"nactor/actors/service"
-	"nactor/internal/adminapi"
 	"nactor/internal/naming"
 )
 
@@ -21,7 +20,7 @@ func (c *Clients) Actors(ctx context.Context, f query.Filter) (l query.Listing) 
 	if f.Active != nil && !*f.Active {
 		return l // a client actor is active for as long as its connection lasts
 	}
-	limit := min(max(f.Limit, 1), adminapi.MaxActors) // a limit of 0 would also skip the total
+	limit := max(f.Limit, 1) // a limit of 0 would also skip the total
 	l.Silent = query.Everywhere(ctx, c.cfg.Querier, f.Node, func(id uint64) proto.Message {
 		return &actorpb.ClientsQuery{Id: id, Name: f.Name, Limit: uint32(limit), Sort: f.Sort}
 	}, func(node string, a *actorpb.ClientsAnswer) { l.Add(ClientKind, node, a.Total, a.GetRate(), a.Actors) })

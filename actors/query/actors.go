@@ -11,7 +11,6 @@ import (
 
 	"nactor/actors/actorpb"
 	"nactor/actors/service"
-	"nactor/internal/adminapi"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
 )
@@ -145,7 +144,7 @@ func First(list []service.Activation, sort string, limit uint32) (out []*actorpb
 func (a *Querier) Actors(ctx context.Context, f Filter) Listing {
 	var l Listing
 	l.Silent = Everywhere(ctx, a, f.Node, func(id uint64) proto.Message {
-		return &actorpb.ActorsQuery{Id: id, Name: f.Name, Limit: uint32(min(f.Limit, adminapi.MaxActors)), Active: f.Active, Sort: f.Sort}
+		return &actorpb.ActorsQuery{Id: id, Name: f.Name, Limit: uint32(f.Limit), Active: f.Active, Sort: f.Sort}
 	}, func(node string, m *actorpb.ActorsAnswer) { l.Add(service.Kind, node, m.Total, m.GetRate(), m.Actors) })
 	return l
 }

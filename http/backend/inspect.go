@@ -39,7 +39,8 @@ func (in *Inspector) listers() map[string]func(context.Context, query.Filter) qu
 
 // Actors implements http.Inspector.
 func (in *Inspector) Actors(ctx context.Context, q adminapi.ActorQuery) (out adminapi.ActorList) {
-	f := query.Filter{Name: q.Name, Sort: q.Sort, Limit: q.Page * q.Size}
+	end := q.Page * q.Size
+	f := query.Filter{Name: q.Name, Sort: q.Sort, Limit: min(end, adminapi.MaxActors)}
 	if q.State != "" {
 		f.Active = new(q.State == adminapi.ActorActive)
 	}
@@ -76,7 +77,7 @@ func (in *Inspector) Actors(ctx context.Context, q adminapi.ActorQuery) (out adm
 	order := query.Compare(q.Sort)
 	slices.SortFunc(all, func(a, b query.Actor) int { return order(a.Activation, b.Activation) })
 	for i, a := range all {
-		if i >= f.Limit-q.Size && i < f.Limit {
+		if i >= end-q.Size && i < end {
 			out.Actors = append(out.Actors, in.row(a))
 		}
 	}
