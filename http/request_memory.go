@@ -60,3 +60,26 @@ func (r *request) reservePage(items int) error {
 	}
 	return r.reserveMemory(int64(items) * itemCost)
 }
+
+// smallResponse is about how much the kernel takes at once, even if the client does not read.
+const smallResponse = 4 * chunkSize
+
+// reserveResponse reserves what a response holds until the client has read it, unless its handler has
+// done so. A write has taken effect, so it gets its response in any case.
+func (r *request) reserveResponse() error {
+	if r.held <= smallResponse || !r.IsGet() || r.op.is(critical) || r.searchesMCPServers() || r.fromPeer() {
+		return nil
+	}
+	if !r.reservation().growTo(int64(r.held)) {
+		return errNoMemory
+	}
+	return nil
+}
+
+// reserveAllClients reserves memory for a request that collects all instances, and the subscriptions of
+// some nodes. Each node has about as many as this one.
+func (r *request) reserveAllClients(nodes int) error {
+	const instanceCost, subscriptionCost = 200, 400
+	n := r.s.cfg.Reader.Counts()
+	return r.reserveItem(n.Instances*instanceCost + nodes*n.Subscribers*subscriptionCost)
+}

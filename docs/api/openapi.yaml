@@ -4016,6 +4016,7 @@ paths:
                   data:
                     type: object
                     properties:
+                      incomplete: {type: boolean, description: 'A node did not respond, or returned only a part of its clients.'}
                       count: {type: integer}
                       clients:
                         type: array
@@ -4154,6 +4155,7 @@ paths:
                   data:
                     type: object
                     properties:
+                      incomplete: {type: boolean, description: 'A node did not respond, or returned only a part of its clients.'}
                       registered:
                         type: array
                         items: {$ref: '#/components/schemas/ClientInstance'}
@@ -6473,7 +6475,10 @@ paths:
       operationId: listTargets
       tags: [targets]
       summary: 'All instances, as Prometheus discovers targets over HTTP (`http_sd_configs`).'
-      description: With authentication enabled, lists only instances that the caller may read. Authenticate with `basic_auth` or a token.
+      description: >-
+        Each target has its instance's metadata as labels, and also `__meta_nacos_namespace`, `__meta_nacos_group`, `__meta_nacos_service`,
+        `__meta_clusterName`, `__meta_nacos_healthy` and `__meta_nacos_enabled`. The last two are `true` or `false`.
+        With authentication enabled, lists only instances that the caller may read. Authenticate with `basic_auth` or a token.
       responses:
         '200':
           description: Success.

@@ -102,8 +102,8 @@ func (b *Store) notifyApplied(j job) {
 	}
 	var keys []configs.Key
 	for _, c := range j.Changes {
-		if k, ok := records.ChangedConfig(c); ok {
-			keys = append(keys, k)
+		if k, ok := records.AffectedConfig(c); ok {
+			keys = records.AppendKey(keys, k)
 		}
 	}
 	if len(keys) > 0 {
