@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"nactor/internal/logging"
+	"nactor/internal/sys/ipaddr"
 )
 
 // ProtectedMode keeps the internet out of a server whose operator has not decided on authentication.
@@ -26,12 +27,10 @@ type ProtectedMode struct {
 // networksTTL is how long the result of [ProtectedMode].OwnNetworks is cached.
 const networksTTL = time.Second
 
-var carrierGradeNAT = netip.MustParsePrefix("100.64.0.0/10")
-
 // CheckPeer returns an error if the server is in protected mode, and does not serve an address.
 func (c *Control) CheckPeer(peer netip.Addr) error {
 	p := c.cfg.Protected
-	if p == nil || !isPublic(peer) || p.isOwn(peer) {
+	if p == nil || !ipaddr.IsPublic(peer) || p.isOwn(peer) {
 		return nil
 	}
 	err := fmt.Errorf("%s is a public address, and this server has no authentication. To serve it, turn authentication on "+
@@ -40,10 +39,6 @@ func (c *Control) CheckPeer(peer netip.Addr) error {
 		p.Logger.Warn("rejected a request in protected mode", "reason", err, "earlier", skipped)
 	}
 	return err
-}
-
-func isPublic(a netip.Addr) bool {
-	return a.IsGlobalUnicast() && !a.IsPrivate() && !carrierGradeNAT.Contains(a)
 }
 
 func (p *ProtectedMode) isOwn(peer netip.Addr) bool {

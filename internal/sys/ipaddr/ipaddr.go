@@ -19,6 +19,13 @@ func Parse(host string) (addr netip.Addr, ok bool) {
 	return addr.Unmap(), err == nil
 }
 
+var carrierGradeNAT = netip.MustParsePrefix("100.64.0.0/10")
+
+// IsPublic reports whether an address may be on the internet.
+func IsPublic(a netip.Addr) bool {
+	return a.IsGlobalUnicast() && !a.IsPrivate() && !carrierGradeNAT.Contains(a)
+}
+
 // Canonical returns the text that all spellings of a host share: that of RFC 5952, without brackets.
 // It drops the zone, which names an interface of whichever machine wrote the address.
 func Canonical(host string) string {
