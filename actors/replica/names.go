@@ -20,6 +20,7 @@ const batch = 1024
 type names struct {
 	sync.RWMutex
 	byNamespace map[string]*index
+	journal     journal
 }
 
 // index has the services of a namespace.
@@ -43,7 +44,9 @@ func (n *names) add(key naming.Key, empty bool) {
 		in = &index{newTree(), newTree()}
 		n.byNamespace[key.Namespace] = in
 	}
-	in.all.Set(key)
+	if _, existed := in.all.Set(key); !existed {
+		n.journal.add(key, in.all.Len())
+	}
 	if empty {
 		in.empty.Set(key)
 	} else {
@@ -60,6 +63,7 @@ func (n *names) remove(key naming.Key) {
 	}
 	in.all.Delete(key)
 	in.empty.Delete(key)
+	n.journal.add(key, in.all.Len())
 	if in.all.Len() == 0 {
 		delete(n.byNamespace, key.Namespace)
 	}

@@ -124,6 +124,8 @@ type Config struct {
 
 	ShutdownDelay time.Duration // how long the server goes on serving after SIGTERM
 
+	DNS DNS
+
 	Logging logging.Options
 
 	Webhooks     []webhook.Target
@@ -164,9 +166,12 @@ const (
 	serfOffset  = 1002
 )
 
-// GRPCPort returns the port for 2.x clients. Like the other derived ports, it is 0 (any free port)
-// if the HTTP port is.
+// GRPCPort returns the port for 2.x clients. Like the other derived ports, it is 0 if the HTTP port
+// is, which the node then picks.
 func (c *Config) GRPCPort() int { return c.derived(grpcOffset) }
+
+// GRPCPortOf returns the port that 2.x clients derive from an HTTP port.
+func GRPCPortOf(port int) int { return port + grpcOffset }
 
 // ActorPort returns the port for actor messages between nodes.
 func (c *Config) ActorPort() int { return c.derived(actorOffset) }

@@ -1,6 +1,6 @@
 package settings
 
-// The files keys_*.go declare every setting. Those that Nacos has keep its keys, and those that it takes as
+// The files keys_*.go and dns.go declare every setting. Those that Nacos has keep its keys, and those that it takes as
 // Java system properties (-Dnacos.standalone) are set with --set or the environment. A key has a
 // constant only if other code refers to it.
 
@@ -12,6 +12,7 @@ func sections(c *Config) []section {
 		{"Authentication", authKeys(c)},
 		{"TLS", tlsKeys(c)},
 		{"Service discovery", namingKeys(c)},
+		{"DNS", dnsKeys(c)},
 		{"Rollouts", rolloutKeys(c)},
 		{"Cluster", clusterKeys(c)},
 		{"Upgrade", upgradeKeys(c)},

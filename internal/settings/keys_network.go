@@ -40,7 +40,7 @@ func networkKeys(c *Config) []Key {
 	return []Key{
 		{
 			Name: keyPort, Default: defaultPort,
-			Description: "HTTP port. The [other ports](operations.md#ports) are derived from it. 0: any free ports.",
+			Description: "HTTP port. The [other ports](operations.md#ports) are derived from it. 0: any free ports, as [for tests](testing.md).",
 		},
 		{Name: keyMainPort, Default: defaultPort, Description: "Name of `server.port` since Nacos 3.0."},
 		{Name: keyAddress, Description: "Listen address. Empty: all addresses."},

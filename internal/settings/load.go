@@ -68,6 +68,7 @@ func load(o Options, why ignored) (*Config, error) {
 	if r.p.Value(keyFunctions) == "ai" {
 		r.warn(keyFunctions, "is ai, but there is no AI registry: this server has services and configs only")
 	}
+	r.dns(c)
 	c.ProbePort = r.probePort(c)
 	if c.Mode == Standalone {
 		c.Warnings = append(c.Warnings, r.checkStandaloneFlags(o)...)

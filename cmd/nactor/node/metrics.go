@@ -36,6 +36,7 @@ func (n *Node) metrics() *prometheus.Registry {
 	n.storeMetrics(r)
 	n.registryMetrics(r)
 	n.clientMetrics(r)
+	n.dnsMetrics(r)
 	n.upgradeMetrics(r)
 	n.rolloutMetrics(r)
 	n.eventMetrics(r)

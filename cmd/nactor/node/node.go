@@ -29,6 +29,8 @@ type Options struct {
 	// Replace is set for --replace-node: after a [Replaceable] error, the caller archives the data
 	// and calls Start again with the same value.
 	Replace *raftpeers.Replacement
+	// Listening, if set, is called with the HTTP port as soon as that is open.
+	Listening func(port int)
 	// Serving, if set, is called when the HTTP server is up, which may be before the node is
 	// ready. An error aborts the start.
 	Serving func(addr string) error

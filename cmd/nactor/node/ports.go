@@ -3,7 +3,9 @@ package node
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"slices"
@@ -13,6 +15,8 @@ import (
 
 	"nactor/cluster/gossipport"
 	"nactor/cmd/nactor/exit"
+	"nactor/internal/dns"
+	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
 	"nactor/internal/sys/network"
@@ -25,6 +29,7 @@ type ports struct {
 	http    net.Listener
 	console net.Listener // nil without a console port
 	grpc    net.Listener // nil when running as 1.x
+	dns     *dns.Port    // nil unless DNS is turned on
 
 	certificates []*tlsport.Certificates // of those with TLS
 }
@@ -46,6 +51,9 @@ func (p *ports) close() {
 			ln.Close()
 		}
 	}
+	if p.dns != nil {
+		p.dns.Close()
+	}
 }
 
 func (p *ports) httpPort() int { return p.http.Addr().(*net.TCPAddr).Port }
@@ -59,18 +67,54 @@ func (p *ports) bindAddr() netip.Addr {
 	return netip.Addr{}
 }
 
+const (
+	forHTTP = "HTTP"
+	forGRPC = "2.x clients (gRPC)"
+)
+
+// bindClientPorts binds the HTTP port, and the gRPC port that clients derive from it. If the system
+// picks the HTTP port, the gRPC port may be taken or out of range, and another pair is tried.
+func (n *Node) bindClientPorts() (err error) {
+	const maxAttempts = 100
+	for range maxAttempts {
+		n.ports.http, err = n.bind(forHTTP, "server.port", n.cfg.Port)
+		if err != nil || switchover.Is1X(n.cfg.AsVersion) {
+			return err
+		}
+		port := settings.GRPCPortOf(n.ports.httpPort())
+		if n.cfg.Port != 0 {
+			n.ports.grpc, err = n.bind(forGRPC, "server.port", port)
+			return err
+		}
+		if port <= math.MaxUint16 {
+			n.ports.grpc, err = n.env.Network.Listen(hostPort(n.cfg.BindAddress, port))
+			if err == nil {
+				return nil
+			}
+		}
+		n.ports.http.Close()
+	}
+	return exit.With(exit.Bind, errors.New("found no free ports for HTTP and gRPC that are 1000 apart: set server.port"))
+}
+
 // listen binds a client port. Its errors name the setting to change.
 func (n *Node) listen(purpose, setting string, port int, t settings.TLS) (net.Listener, error) {
-	var certificates *tlsport.Certificates
-	if t.Enabled {
-		var err error
-		if certificates, err = tlsport.Load(t.Files, n.logs.Main); err != nil {
-			return nil, exit.With(exit.Usage, fmt.Errorf("TLS for %s: %w", purpose, err))
-		}
-	}
 	ln, err := n.bind(purpose, setting, port)
-	if err != nil || !t.Enabled {
-		return ln, err
+	if err != nil {
+		return nil, err
+	}
+	return n.withTLS(purpose, ln, t)
+}
+
+// withTLS adds TLS to a client port, if that is turned on. It closes the port on an error.
+func (n *Node) withTLS(purpose string, ln net.Listener, t settings.TLS) (net.Listener, error) {
+	if !t.Enabled {
+		return ln, nil
+	}
+	certificates, err := tlsport.Load(t.Files, n.logs.Main)
+	if err != nil {
+		ln.Close()
+		return nil, exit.With(exit.Usage, fmt.Errorf("TLS for %s: %w", purpose, err))
 	}
 	n.background(every(tlsport.ReloadInterval, certificates.Refresh))
 	n.ports.certificates = append(n.ports.certificates, certificates)

@@ -25,6 +25,7 @@ import (
 	"nactor/internal/backup/server"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
+	"nactor/internal/dns"
 	"nactor/internal/events"
 	"nactor/internal/grpc"
 	"nactor/internal/healthcheck"
@@ -94,6 +95,7 @@ type parts struct {
 	driver    *driver.Host      // of the rollouts
 	webhooks  *webhook.Notifier // nil if none are configured
 	admission *admission.Controller
+	dns       *dns.Server  // nil unless it is turned on
 	grpc      *grpc.Server // nil when running as 1.x
 	http      *http.Server
 }
@@ -111,6 +113,7 @@ type store interface {
 func (n *Node) start(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
 		n.openPorts, // first: the cheapest way to detect another running server
+		n.openDNSPort,
 		n.checkHome,
 		n.findMembers,
 		n.openStore,
@@ -128,6 +131,7 @@ func (n *Node) start(ctx context.Context) error {
 		n.trackOutages,
 		n.startWebhooks,
 		n.startRollouts,
+		n.serveDNS,
 		n.serveGRPC,
 		n.serveHTTP,
 		n.checkContents,

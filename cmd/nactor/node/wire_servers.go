@@ -13,13 +13,19 @@ import (
 	"nactor/internal/grpc"
 	"nactor/internal/mcp"
 	"nactor/internal/naming"
-	"nactor/internal/naming/switchover"
+	"nactor/internal/settings"
 	"nactor/internal/sys/socket"
 )
 
 func (n *Node) openPorts(context.Context) (err error) {
 	n.cleanup(n.ports.close)
-	n.ports.http, err = n.listen("HTTP", "server.port", n.cfg.Port, n.cfg.HTTP)
+	if err := n.bindClientPorts(); err != nil {
+		return err
+	}
+	if n.opts.Listening != nil {
+		n.opts.Listening(n.ports.httpPort())
+	}
+	n.ports.http, err = n.withTLS(forHTTP, n.ports.http, n.cfg.HTTP)
 	if err != nil {
 		return err
 	}
@@ -29,8 +35,8 @@ func (n *Node) openPorts(context.Context) (err error) {
 			return err
 		}
 	}
-	if !switchover.Is1X(n.cfg.AsVersion) {
-		n.ports.grpc, err = n.listen("2.x clients (gRPC)", "server.port", n.cfg.GRPCPort(), n.cfg.GRPC)
+	if n.ports.grpc != nil {
+		n.ports.grpc, err = n.withTLS(forGRPC, n.ports.grpc, n.cfg.GRPC)
 	}
 	if err == nil && n.cfg.ProbePort != 0 {
 		n.openProbePort()
@@ -194,7 +200,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		In1XMode:    n.upgrading.In1XMode,
 		Bridge:      backend.Bridge{Bridge: n.bridge, Directory: n.directory},
 		Inspector:   &backend.Inspector{Directory: n.directory, Querier: querier, Clients: n.clients, Upgrade: n.upgrade, Driver: n.driver},
-		Loader:      backend.Loader{Server: n.grpc, Port: n.cfg.GRPCPort(), Connections: n.clients, Directory: n.directory},
+		Loader:      backend.Loader{Server: n.grpc, Port: settings.GRPCPortOf(n.ports.httpPort()), Connections: n.clients, Directory: n.directory},
 	}
 	c.ConsoleProbesOnly = n.cfg.ProbePort != 0
 	if n.clustered {

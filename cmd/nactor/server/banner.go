@@ -12,7 +12,7 @@ import (
 )
 
 // printBanner prints the startup banner.
-func printBanner(w io.Writer, cfg *settings.Config, version string, pid int) {
+func printBanner(w io.Writer, cfg *settings.Config, version string, port, pid int) {
 	fmt.Fprintf(w, `
 Nactor %s, as Nacos %s
 Running in %s mode, `+modules(cfg.Functions)+`
@@ -21,7 +21,7 @@ Pid: %d
 Home: %s
 Logs: %s
 Console: http://%s%s/
-`, version, cfg.AsVersion, modeName(cfg.Mode), cfg.Port, pid, cfg.Home, cfg.LogDir(), net.JoinHostPort(cmp.Or(cfg.BindAddress, "localhost"), strconv.Itoa(cfg.Port)), strings.TrimSuffix(cfg.ContextPath, "/"))
+`, version, cfg.AsVersion, modeName(cfg.Mode), port, pid, cfg.Home, cfg.LogDir(), net.JoinHostPort(cmp.Or(cfg.BindAddress, "localhost"), strconv.Itoa(port)), strings.TrimSuffix(cfg.ContextPath, "/"))
 }
 
 // startedLine returns the log line that Nacos operators and scripts wait for. It must match Nacos

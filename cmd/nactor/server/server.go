@@ -71,6 +71,9 @@ belongs to another cluster. A healthy member keeps its data, so the flag can sta
   # Use another home directory and port
   nactor server -m standalone --home /srv/nacos --set server.port=8858
 
+  # Start a server for tests on free ports; nactor ready --print-address finds it
+  nactor server -m standalone --home "$(mktemp -d)" --set server.port=0
+
   # Run this on three machines to start a cluster. They share a key from nactor secret,
   # in the variable NACTOR_CLUSTER_KEY or in conf/application.properties
   nactor server -m cluster -p embedded --join 10.0.0.1:8848 --bootstrap-expect 3
@@ -185,7 +188,13 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 	var shortOfCPU atomic.Bool
 	gcTuner.Go(func() { tuneGC(gcCtx, shortOfCPU.Load) })
 
-	printBanner(stdout, cfg, program.Version, os.Getpid())
+	banner := func(port int) { printBanner(stdout, cfg, program.Version, port, os.Getpid()) }
+	var listening func(port int)
+	if cfg.Port == 0 {
+		listening = banner
+	} else {
+		banner(cfg.Port)
+	}
 	for _, w := range cfg.Warnings {
 		logs.Main.Warn(w)
 		fmt.Fprintln(stdout, "Warning:", w)
@@ -211,7 +220,7 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 			}
 			return startNode(ctx, node.Options{
 				Config: cfg, Logs: logs, Replace: replacement, Serving: home.WriteAddr, ShortOfCPU: shortOfCPU.Store,
-				Version: program.Version, Commit: program.Commit,
+				Version: program.Version, Commit: program.Commit, Listening: listening,
 				Print: func(text string) { fmt.Fprintln(stdout, text) },
 			})
 		},

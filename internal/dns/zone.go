@@ -1,0 +1,92 @@
+package dns
+
+import (
+	"net"
+
+	"github.com/miekg/dns"
+)
+
+// zone answers for the names below the domain suffix.
+type zone struct {
+	origin                   string // in lower case, with the final dot
+	defaultGroup, lowerGroup string
+	ttl                      uint32
+	index                    index
+}
+
+// minRecord is the size of the smallest record: an IPv4 address with a compressed name.
+const minRecord = 16
+
+// answer fills in the response for a name in the zone. It adds all records, or more than fit into size bytes.
+func (z *zone) answer(resp *dns.Msg, name string, size int) {
+	resp.Authoritative = true
+	q, limit := resp.Question[0], size/minRecord+1
+	r, exists := z.records(name)
+	switch {
+	case !exists:
+		resp.Rcode = dns.RcodeNameError
+	case name == "" && q.Qtype == dns.TypeSOA:
+		resp.Answer = []dns.RR{z.soa()}
+	case r == nil:
+	case q.Qtype == dns.TypeA, q.Qtype == dns.TypeANY && len(r.v4) > 0:
+		resp.Answer = z.addresses(q.Name, r.v4, limit)
+	case q.Qtype == dns.TypeAAAA, q.Qtype == dns.TypeANY: // one type suffices for ANY (RFC 8482)
+		resp.Answer = z.addresses(q.Name, r.v6, limit)
+	case q.Qtype == dns.TypeSRV:
+		for t := range sample(r.targets, limit) {
+			resp.Answer = append(resp.Answer, &dns.SRV{Hdr: z.header(q.Name, dns.TypeSRV), Weight: t.weight, Port: t.port, Target: t.host})
+			if t.ip != nil {
+				resp.Extra = append(resp.Extra, z.address(t.host, t.ip))
+			}
+		}
+	}
+	if len(resp.Answer) == 0 {
+		resp.Ns = []dns.RR{z.soa()}
+	}
+}
+
+// records returns the records of a name, or nil if it is no service and no address.
+func (z *zone) records(name string) (_ *records, exists bool) {
+	if addr, ok := parseAddressLabel(name); ok {
+		r := &records{}
+		r.addAddress(addr)
+		return r, true
+	}
+	s, exists := z.resolve(name)
+	if s == nil {
+		return nil, exists
+	}
+	v := z.index.registry.View(s.key)
+	if v == nil { // it has just been removed
+		return nil, true
+	}
+	return s.recordsOf(v, z.origin), true
+}
+
+func (z *zone) addresses(name string, all []net.IP, limit int) []dns.RR {
+	out := make([]dns.RR, 0, min(len(all), limit))
+	for ip := range sample(all, limit) {
+		out = append(out, z.address(name, ip))
+	}
+	return out
+}
+
+func (z *zone) address(name string, ip net.IP) dns.RR {
+	if len(ip) == net.IPv4len {
+		return &dns.A{Hdr: z.header(name, dns.TypeA), A: ip}
+	}
+	return &dns.AAAA{Hdr: z.header(name, dns.TypeAAAA), AAAA: ip}
+}
+
+// soa tells resolvers how long to cache a negative answer. The zone has no secondaries, so the other
+// numbers mean nothing.
+func (z *zone) soa() dns.RR {
+	return &dns.SOA{
+		Hdr: z.header(z.origin, dns.TypeSOA), Ns: z.origin, Mbox: "hostmaster." + z.origin,
+		Serial: 1, Refresh: 3600, Retry: 600, Expire: 86400, Minttl: z.ttl,
+	}
+}
+
+func (z *zone) header(name string, kind uint16) dns.RR_Header {
+	return dns.RR_Header{Name: name, Rrtype: kind, Class: dns.ClassINET, Ttl: z.ttl}
+}
