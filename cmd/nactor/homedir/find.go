@@ -33,6 +33,12 @@ func Find(flag string) (string, error) {
 	return PackageHome, nil
 }
 
+// IsUsed reports whether a directory is the package's home, or a server has run in it.
+func IsUsed(home string) bool {
+	_, err := os.Stat(filepath.Join(DataDir(home), PIDFile))
+	return home == PackageHome || !errors.Is(err, fs.ErrNotExist)
+}
+
 // DeniedPackageHome reports whether err means that this user may not look into the package's home,
 // which is closed to all but root and the service account.
 func DeniedPackageHome(home string, err error) bool {

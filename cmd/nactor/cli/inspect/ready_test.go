@@ -5,6 +5,9 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"nactor/cmd/nactor/cli"
+	"nactor/cmd/nactor/homedir"
 )
 
 func TestReady(t *testing.T) {
@@ -23,5 +26,20 @@ func TestReady(t *testing.T) {
 	}
 	if code, _, stderr := runCLI("ready", "--home", t.TempDir()); code != 1 || !strings.Contains(stderr, "no server is running in this home") {
 		t.Error(code, stderr)
+	}
+}
+
+func TestReadyFindsLocalServer(t *testing.T) {
+	home := t.TempDir()
+	if address, err := localServer(home, false); address != cli.DefaultServer {
+		t.Errorf("outside a home: %q, %v", address, err)
+	}
+	lock, err := homedir.Acquire(homedir.DataDir(home))
+	if err != nil {
+		t.Fatal(err)
+	}
+	lock.Release()
+	if address, err := localServer(home, false); err == nil {
+		t.Errorf("the server of a home has stopped, but %s would be asked", address)
 	}
 }
