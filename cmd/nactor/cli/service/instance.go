@@ -17,7 +17,7 @@ import (
 func InstanceCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "instance",
-		Short: "Take instances offline, bring them back, and remove overrides",
+		Short: "Register instances, take them offline, and remove overrides",
 		Example: `  # In one service
   nactor instance offline orders 10.0.0.5:8080 -g SHOP
 
@@ -25,6 +25,8 @@ func InstanceCommand() *cobra.Command {
   nactor instance drain 10.0.0.5`,
 	}
 	c.AddCommand(
+		registerCommand(),
+		deregisterCommand(),
 		setEnabledCommand(false, &cobra.Command{
 			Use:   "offline SERVICE ADDRESS...",
 			Short: "Hide instances from clients",
