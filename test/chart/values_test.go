@@ -124,6 +124,22 @@ func TestAllowPublic(t *testing.T) {
 	}
 }
 
+func TestDNS(t *testing.T) {
+	if cfg, _ := load(t, "dns=null"); cfg.DNS.Enabled { // as after --reuse-values of a release without it
+		t.Error("DNS is on by default")
+	}
+	cfg, statefulSet := load(t, "dns.enabled=true")
+	if !cfg.DNS.Enabled || cfg.DNS.BindAddress != "0.0.0.0" {
+		t.Errorf("the settings are %+v", cfg.DNS)
+	}
+	expect(t, statefulSet, map[string]string{
+		"spec.template.spec.containers.0.ports.6": fmt.Sprintf("map[containerPort:%d name:dns protocol:UDP]", cfg.DNS.Port),
+	})
+	expect(t, render(t, "nactor", "dns.enabled=true,dns.clusterIP=10.96.0.53")["Service nactor-dns"], map[string]string{
+		"spec.clusterIP": "10.96.0.53", "spec.ports.0.targetPort": "dns", "spec.ports.1.targetPort": "dns-tcp",
+	})
+}
+
 func TestServiceMonitor(t *testing.T) {
 	all := render(t, "nactor", "serviceMonitor.enabled=true,serviceMonitor.labels.release=prometheus,tls.existingSecret=cert")
 	monitor := all["ServiceMonitor nactor"]

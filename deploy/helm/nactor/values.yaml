@@ -30,6 +30,11 @@ tls:
   existingSecret: ""
   allowPlaintext: false # true: also accept clients without TLS
 
+# Answers DNS queries for services, without a login, on port 53 of the Service RELEASE-dns: see docs/dns.md.
+dns:
+  enabled: false
+  clusterIP: "" # a fixed address for CoreDNS to forward to. Empty: Kubernetes picks one
+
 database:
   # A JDBC URL, such as jdbc:mysql://mysql:3306/nacos. Empty: embedded storage.
   # Changing it moves no data: see docs/backup.md.

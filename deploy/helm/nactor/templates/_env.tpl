@@ -42,6 +42,10 @@
 - {name: NACOS_REMOTE_SERVER_RPC_TLS_CERT_PRIVATE_KEY, value: /home/nacos/tls/tls.key}
 - {name: NACOS_REMOTE_SERVER_RPC_TLS_COMPATIBILITY, value: {{ quote .Values.tls.allowPlaintext }}}
 {{- end }}
+{{- if (.Values.dns).enabled }}
+- {name: NACOS_NAMING_DNS_ENABLED, value: "true"}
+- {name: NACOS_NAMING_DNS_BIND_ADDRESS, value: "0.0.0.0"}
+{{- end }}
 {{- /* Requests arrive for some seconds after SIGTERM. A preStop hook would need a shell, or Kubernetes 1.30. */}}
 {{- if and (eq .Values.mode "cluster") (not (contains `"name":"NACTOR_SHUTDOWN_DELAY"` (toJson .Values.extraEnv))) }}
 - {name: NACTOR_SHUTDOWN_DELAY, value: "5000"}

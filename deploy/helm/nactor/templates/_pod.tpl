@@ -54,6 +54,10 @@ spec:
         - {name: gossip, containerPort: 9850}
         - {name: gossip-udp, containerPort: 9850, protocol: UDP}
         - {name: raft, containerPort: 7848}
+        {{- if (.Values.dns).enabled }}
+        - {name: dns, containerPort: 5353, protocol: UDP}
+        - {name: dns-tcp, containerPort: 5353}
+        {{- end }}
       startupProbe:
         httpGet: {path: /nacos/v1/console/health/liveness, {{ include "nactor.probe" . }}}
         periodSeconds: 2
