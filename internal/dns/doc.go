@@ -7,6 +7,6 @@
 //   - records.go turns a service's instances into addresses and SRV targets.
 //
 // The server of miekg/dns starts a goroutine for each datagram, without a limit. Here one goroutine
-// reads and answers all datagrams, so a flood takes at most one core, and the kernel drops the excess.
-// Only a query that must wait, for its turn under overload or for an upstream server, gets a goroutine.
+// reads and answers all datagrams, within its share of a core (share.go), and the kernel drops the excess.
+// Only a query that waits for an upstream server gets a goroutine.
 package dns

@@ -17,13 +17,13 @@ import (
 
 const (
 	// These limits bound the memory. Beyond them, queries and connections wait in the kernel.
-	maxWaiting     = 512 // UDP queries
+	maxWaiting     = 512 // forwarded UDP queries
 	maxConnections = 512
 
 	// tcpTimeout is how long a client may take to send its next query, or to read a response.
 	tcpTimeout = 5 * time.Second
-	// readBuffer holds a burst of a few thousand queries, if the kernel allows that size.
-	readBuffer = 2 << 20
+	// readBuffer holds a burst of about a thousand queries, if the kernel allows that size.
+	readBuffer = 1 << 20
 	// errorPause follows an error of a socket, such as a lack of file descriptors.
 	errorPause = 10 * time.Millisecond
 )
@@ -81,10 +81,11 @@ func (s *Server) Serve(ctx context.Context, p *Port) {
 }
 
 func (s *Server) serveUDP(ctx context.Context, conn *net.UDPConn) {
-	var waiting errgroup.Group
-	waiting.SetLimit(maxWaiting)
-	defer waiting.Wait()
-	in, out := make([]byte, maxQuery), make([]byte, maxDatagram)
+	var forwards errgroup.Group
+	forwards.SetLimit(maxWaiting)
+	defer forwards.Wait()
+	cpu := &share{admission: s.cfg.Admission}
+	in, out := make([]byte, maxQuery), make([]byte, 2*maxDatagram) // packing needs the uncompressed size
 	for {
 		n, session, err := dns.ReadFromSessionUDP(conn, in)
 		if errors.Is(err, net.ErrClosed) {
@@ -93,19 +94,19 @@ func (s *Server) serveUDP(ctx context.Context, conn *net.UDPConn) {
 		if err != nil { // on Windows, a datagram that is too large
 			continue
 		}
-		reply := func(q *query, buf []byte) {
-			_, _ = dns.WriteToSessionUDP(conn, s.respond(ctx, q, buf), session) // the client retries
+		reply := func(q *query, buf []byte) error {
+			_, err := dns.WriteToSessionUDP(conn, s.respond(ctx, q, buf), session)
+			return err
 		}
-		switch q := s.parse(in[:n], session.RemoteAddr().(*net.UDPAddr).AddrPort().Addr(), false); {
-		case q == nil:
-		case s.mayWait(q):
-			waiting.Go(func() error {
-				reply(q, nil)
-				return nil
-			})
-		default:
-			reply(q, out)
-		}
+		cpu.run(ctx, func() {
+			switch q := s.parse(in[:n], session.RemoteAddr().(*net.UDPAddr).AddrPort().Addr(), false); {
+			case q == nil:
+			case q.forward:
+				forwards.Go(func() error { return reply(q, nil) })
+			default:
+				_ = reply(q, out) // the client retries
+			}
+		})
 	}
 }
 
@@ -113,6 +114,7 @@ func (s *Server) serveTCP(ctx context.Context, ln net.Listener) {
 	var connections errgroup.Group
 	connections.SetLimit(maxConnections)
 	defer connections.Wait()
+	cpu := &share{admission: s.cfg.Admission}
 	for {
 		conn, err := ln.Accept()
 		if errors.Is(err, net.ErrClosed) {
@@ -123,13 +125,13 @@ func (s *Server) serveTCP(ctx context.Context, ln net.Listener) {
 			continue
 		}
 		connections.Go(func() error {
-			s.serveConn(ctx, conn)
+			s.serveConn(ctx, conn, cpu)
 			return nil
 		})
 	}
 }
 
-func (s *Server) serveConn(ctx context.Context, conn net.Conn) {
+func (s *Server) serveConn(ctx context.Context, conn net.Conn, cpu *share) {
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	messages, in := &dns.Conn{Conn: conn}, make([]byte, maxQuery)
@@ -140,11 +142,17 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn) {
 		if err != nil {
 			return
 		}
-		q := s.parse(in[:n], from, true)
-		if q == nil {
+		var resp []byte
+		switch q := s.parse(in[:n], from, true); {
+		case q == nil:
+		case q.forward:
+			resp = s.respond(ctx, q, nil)
+		default:
+			cpu.run(ctx, func() { resp = s.respond(ctx, q, nil) })
+		}
+		if resp == nil {
 			return
 		}
-		resp := s.respond(ctx, q, nil)
 		_ = conn.SetWriteDeadline(time.Now().Add(tcpTimeout))
 		if _, err := messages.Write(resp); err != nil {
 			return

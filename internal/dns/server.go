@@ -138,32 +138,12 @@ func (q *query) maxResponse() int {
 	return dns.MinMsgSize
 }
 
-// mayWait reports whether [Server.respond] may block.
-func (s *Server) mayWait(q *query) bool { return q.forward || s.overloaded() }
-
-func (s *Server) overloaded() bool {
-	seat, ok := s.cfg.Admission.TryEnter(admission.Read, nil)
-	seat.Leave()
-	return !ok
-}
-
-// awaitTurn reports whether a query may be answered, once that delays no heartbeat.
-func (s *Server) awaitTurn(ctx context.Context, q *query) bool {
-	if !s.overloaded() {
-		return true
-	}
-	seat, err := s.cfg.Admission.Wait(ctx, admission.Read, admission.Client{Addr: q.from}, false)
-	seat.Leave()
-	return err == nil
-}
-
-// respond returns the response to a query. It uses buf, if that is large enough.
+// respond returns the response to a query. It uses buf, if that is large enough. It blocks only if
+// the query is forwarded.
 func (s *Server) respond(ctx context.Context, q *query, buf []byte) []byte {
 	resp := new(dns.Msg).SetReply(&q.Msg)
 	resp.RecursionAvailable = s.forwarder != nil && q.rcode == 0
 	switch {
-	case !s.awaitTurn(ctx, q) && q.rcode == 0:
-		resp.Rcode = dns.RcodeServerFailure
 	case q.rcode != 0:
 		resp.Rcode = q.rcode
 	case q.forward:

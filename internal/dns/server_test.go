@@ -75,6 +75,9 @@ func TestLargeServices(t *testing.T) {
 	r.registerMany("large", 1000)
 	r.registerMany("huge", 5000)
 	r.registerMany("small", 8)
+	for port := range 50 {
+		r.register(keyOf("ports"), instance("127.0.0.1", port, 1))
+	}
 	for _, c := range []struct {
 		name      string
 		kind      uint16
@@ -89,6 +92,7 @@ func TestLargeServices(t *testing.T) {
 		{"large", dns.TypeA, 65535, false, 509, true},
 		{"large", dns.TypeA, 512, true, 1000, false},
 		{"large", dns.TypeSRV, 0, true, 1000, false},
+		{"ports", dns.TypeSRV, 1232, false, 26, true},
 		{"huge", dns.TypeA, 0, true, 4094, false},
 		{"small", dns.TypeSRV, 0, false, 8, false}, // only the addresses of the targets are incomplete
 	} {
@@ -151,25 +155,29 @@ func TestRejections(t *testing.T) {
 	}
 }
 
-func TestQueriesWaitUnderOverload(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		control := admission.New(admission.Options{Yield: func() { time.Sleep(50 * time.Millisecond) }})
-		r := newRig(func(c *Config) { c.Admission = control })
-		r.registerMany("orders", 1)
-		ctx, stop := context.WithCancel(t.Context())
-		var running, queries sync.WaitGroup
-		defer running.Wait()
-		defer stop()
-		running.Go(func() { _ = control.Run(ctx) })
-		time.Sleep(time.Second)
-		for range 50 {
-			queries.Go(func() { r.ask(t, "orders.nacos.", dns.TypeA) })
-		}
-		queries.Wait()
-		if waited, answered := control.Status().Waited, r.Stats().Responses["NOERROR"]; waited == 0 || answered != 50 {
-			t.Errorf("%d queries were answered, and waited for %v", answered, waited)
-		}
-	})
+func TestFloodGetsItsShare(t *testing.T) {
+	for yield, want := range map[time.Duration]float64{0: 0.5, 50 * time.Millisecond: 0.125} {
+		synctest.Test(t, func(t *testing.T) {
+			cpu := share{admission: admission.New(admission.Options{Yield: func() { time.Sleep(yield) }})}
+			ctx, stop := context.WithCancel(t.Context())
+			var running sync.WaitGroup
+			defer running.Wait()
+			defer stop()
+			running.Go(func() { _ = cpu.admission.Run(ctx) })
+			time.Sleep(time.Second)
+			const queries, cost = 20_000, 100 * time.Microsecond
+			start := time.Now()
+			for i := range queries {
+				cpu.run(ctx, func() { time.Sleep(cost) })
+				if i == 99 && time.Since(start) != 100*cost {
+					t.Errorf("a short burst took %v", time.Since(start))
+				}
+			}
+			if got := float64(queries*cost) / float64(time.Since(start)); math.Abs(got/want-1) > 0.05 {
+				t.Errorf("with a scheduler delay of %v, it used %.2f cores", yield, got)
+			}
+		})
+	}
 }
 
 func TestServe(t *testing.T) {

@@ -14,13 +14,16 @@ type zone struct {
 	index                    index
 }
 
-// minRecord is the size of the smallest record: an IPv4 address with a compressed name.
-const minRecord = 16
+// The sizes of records with a compressed name.
+const (
+	sizeOfA   = 16
+	sizeOfSRV = 19 // without the text of its target
+)
 
 // answer fills in the response for a name in the zone. It adds all records, or more than fit into size bytes.
 func (z *zone) answer(resp *dns.Msg, name string, size int) {
 	resp.Authoritative = true
-	q, limit := resp.Question[0], size/minRecord+1
+	q, limit := resp.Question[0], size/sizeOfA+1
 	r, exists := z.records(name)
 	switch {
 	case !exists:
@@ -33,12 +36,7 @@ func (z *zone) answer(resp *dns.Msg, name string, size int) {
 	case q.Qtype == dns.TypeAAAA, q.Qtype == dns.TypeANY: // one type suffices for ANY (RFC 8482)
 		resp.Answer = z.addresses(q.Name, r.v6, limit)
 	case q.Qtype == dns.TypeSRV:
-		for t := range sample(r.targets, limit) {
-			resp.Answer = append(resp.Answer, &dns.SRV{Hdr: z.header(q.Name, dns.TypeSRV), Weight: t.weight, Port: t.port, Target: t.host})
-			if t.ip != nil {
-				resp.Extra = append(resp.Extra, z.address(t.host, t.ip))
-			}
-		}
+		z.addTargets(resp, r.targets, size)
 	}
 	if len(resp.Answer) == 0 {
 		resp.Ns = []dns.RR{z.soa()}
@@ -61,6 +59,22 @@ func (z *zone) records(name string) (_ *records, exists bool) {
 		return nil, true
 	}
 	return s.recordsOf(v, z.origin), true
+}
+
+// addTargets adds SRV records, and the addresses of their targets if there may be room.
+func (z *zone) addTargets(resp *dns.Msg, all []target, size int) {
+	for t := range sample(all, len(all)) {
+		header := z.header(resp.Question[0].Name, dns.TypeSRV)
+		resp.Answer = append(resp.Answer, &dns.SRV{Hdr: header, Weight: t.weight, Port: t.port, Target: t.host})
+		size -= sizeOfSRV + len(t.host)
+		if size < 0 {
+			resp.Extra = nil
+			return
+		}
+		if t.ip != nil {
+			resp.Extra = append(resp.Extra, z.address(t.host, t.ip))
+		}
+	}
 }
 
 func (z *zone) addresses(name string, all []net.IP, limit int) []dns.RR {
