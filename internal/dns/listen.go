@@ -94,18 +94,23 @@ func (s *Server) serveUDP(ctx context.Context, conn *net.UDPConn) {
 		if err != nil { // on Windows, a datagram that is too large
 			continue
 		}
-		reply := func(q *query, buf []byte) error {
-			_, err := dns.WriteToSessionUDP(conn, s.respond(ctx, q, buf), session)
-			return err
+		reply := func(q *query, buf []byte) []byte {
+			resp := s.respond(ctx, q, buf)
+			_, _ = dns.WriteToSessionUDP(conn, resp, session) // the client retries
+			return resp
 		}
-		cpu.run(ctx, func() {
+		cpu.run(ctx, func() []byte {
 			switch q := s.parse(in[:n], session.RemoteAddr().(*net.UDPAddr).AddrPort().Addr(), false); {
 			case q == nil:
 			case q.forward:
-				forwards.Go(func() error { return reply(q, nil) })
+				forwards.Go(func() error {
+					reply(q, nil)
+					return nil
+				})
 			default:
-				_ = reply(q, out) // the client retries
+				return reply(q, out)
 			}
+			return nil
 		})
 	}
 }
@@ -148,7 +153,7 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn, cpu *share) {
 		case q.forward:
 			resp = s.respond(ctx, q, nil)
 		default:
-			cpu.run(ctx, func() { resp = s.respond(ctx, q, nil) })
+			resp = cpu.run(ctx, func() []byte { return s.respond(ctx, q, nil) })
 		}
 		if resp == nil {
 			return

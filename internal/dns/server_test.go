@@ -168,13 +168,25 @@ func TestFloodGetsItsShare(t *testing.T) {
 			const queries, cost = 20_000, 100 * time.Microsecond
 			start := time.Now()
 			for i := range queries {
-				cpu.run(ctx, func() { time.Sleep(cost) })
+				cpu.run(ctx, func() []byte {
+					time.Sleep(cost)
+					return make([]byte, 512)
+				})
 				if i == 99 && time.Since(start) != 100*cost {
 					t.Errorf("a short burst took %v", time.Since(start))
 				}
 			}
 			if got := float64(queries*cost) / float64(time.Since(start)); math.Abs(got/want-1) > 0.05 {
 				t.Errorf("with a scheduler delay of %v, it used %.2f cores", yield, got)
+			}
+			time.Sleep(burst)
+			start = time.Now()
+			cpu.run(ctx, func() []byte {
+				time.Sleep(time.Second)
+				return nil
+			})
+			if rested := time.Since(start) - time.Second; rested > 0 {
+				t.Errorf("it rested for %v after a pause of the process", rested)
 			}
 		})
 	}

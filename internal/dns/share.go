@@ -13,8 +13,8 @@ const (
 	usualShare, overloadShare = 2, 8
 	// burst is the time that an idle server has in hand.
 	burst = 100 * time.Millisecond
-	// maxCharge is more than the largest response takes. Time beyond it was a pause of the process.
-	maxCharge = 5 * time.Millisecond
+	// No response takes as long as this. Time beyond it has gone to other processes, and is not charged.
+	maxPerQuery, maxPerByte = 50 * time.Microsecond, 100 * time.Nanosecond
 	// minRest saves a timer for each query.
 	minRest = time.Millisecond
 )
@@ -28,15 +28,16 @@ type share struct {
 	paidUntil time.Time
 }
 
-// run calls work, one call at a time, and rests if the calls have used up the share. Once ctx is done, it does nothing.
-func (s *share) run(ctx context.Context, work func()) {
+// run calls respond, one call at a time, and returns its response. If the calls have used up the
+// share, it rests before it returns. Once ctx is done, it returns nil.
+func (s *share) run(ctx context.Context, respond func() []byte) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if ctx.Err() != nil {
-		return
+		return nil
 	}
 	start := time.Now()
-	work()
+	resp := respond()
 	took := time.Since(start)
 
 	factor := time.Duration(overloadShare)
@@ -47,8 +48,9 @@ func (s *share) run(ctx context.Context, work func()) {
 	if earliest := start.Add(-burst); s.paidUntil.Before(earliest) {
 		s.paidUntil = earliest
 	}
-	s.paidUntil = s.paidUntil.Add(factor * min(took, maxCharge))
+	s.paidUntil = s.paidUntil.Add(factor * min(took, maxPerQuery+maxPerByte*time.Duration(len(resp))))
 	if rest := s.paidUntil.Sub(start) - took; rest >= minRest {
 		time.Sleep(rest)
 	}
+	return resp
 }
