@@ -269,7 +269,7 @@ packages: linux ## build a deb and an rpm for this machine's architecture in tar
 packages-try: packages ## test installing, starting, upgrading and removing the deb in a namespace (needs root)
 	deploy/packaging/try-deb.sh
 
-DEPLOY ?= alerts logrotate nginx checklist systemd container kubernetes kubelet wine
+DEPLOY ?= alerts logrotate nginx dns checklist systemd container kubernetes kubelet wine
 .PHONY: deploy
 deploy: packages ## run the files in deploy/ and bin/ with nginx, systemd, Podman, Wine and others (needs root)
 	@status=0; for name in $(filter-out $(DEPLOY_SKIP),$(DEPLOY)); do echo "-- $$name"; test/deploy/$$name.sh || status=1; done; exit $$status
