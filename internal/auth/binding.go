@@ -38,8 +38,10 @@ func (b Binding) of(u User) Binding {
 // digest returns an ID. It is in hex, because databases may compare it without regard to case.
 func digest(a, b string) string {
 	sum := sha256.Sum256([]byte(a + "\x00" + b))
-	return hex.EncodeToString(sum[:12])
+	return hex.EncodeToString(sum[:idBytes])
 }
+
+const idBytes = 12
 
 // Identity names one account.
 type Identity struct {
@@ -114,6 +116,39 @@ func (c SetOwnPassword) apply(t *Tables) error {
 	return SetPassword{c.User}.apply(t)
 }
 
+// ImportUser creates a user or sets its password, and gives it the binding that it has on another
+// Nactor, so that it keeps its tokens. It takes effect only inside [Rebind].
+type ImportUser struct {
+	User
+	Admin   bool // applies to a new user
+	Binding Binding
+}
+
+func (c ImportUser) apply(t *Tables) error {
+	for _, id := range []string{c.Binding.AccountID, c.Binding.PasswordID} {
+		if raw, err := hex.DecodeString(id); err != nil || len(raw) != idBytes {
+			return errdefs.Invalid("%.40q is not a valid ID of a token binding", id)
+		}
+	}
+	if t.user(c.Name) < 0 {
+		return CreateUser{User: c.User, Admin: c.Admin}.apply(t)
+	}
+	return SetPassword{c.User}.apply(t)
+}
+
+// Accepts reports whether a user can take over its binding on another Nactor. It cannot if it was deleted
+// here, or its tokens were revoked, after the other binding began: that would bring those tokens back.
+func (a *Accounts) Accepts(u User, other Binding) bool {
+	i := slices.IndexFunc(a.tables.Bindings, func(b Binding) bool { return b.User == u.Name })
+	if i < 0 {
+		return true
+	}
+	b, m := a.tables.Bindings[i], a.members[u.Name]
+	namesake := m != nil && m.Hash != u.Hash
+	endedLater := b.AccountCutoff != 0 && b.AccountCutoff >= other.AccountCutoff
+	return b.AccountID == other.AccountID || namesake || !endedLater
+}
+
 // Rebind applies a change and updates the bindings of the users that it affects.
 type Rebind struct {
 	Change
@@ -175,6 +210,11 @@ func (c Rebind) apply(t *Tables) error {
 			}
 			t.storeBinding(b)
 		}
+	}
+	if imported, ok := c.Change.(ImportUser); ok && before.Accepts(imported.User, imported.Binding) {
+		b := imported.Binding
+		b.User, b.Hash = imported.Name, digest(imported.Name, imported.Hash)
+		t.storeBinding(b)
 	}
 	// A deleted user's binding stays until the user's last token has expired. Those of OpenID Connect
 	// users all have IDs, and need no cutoff.

@@ -18,7 +18,7 @@ func sampleBackup(t *testing.T) (objects []*Object, file []byte) {
 	t.Helper()
 	objects = []*Object{
 		{Namespace: &Namespace{"dev", "Development", ""}},
-		{User: &User{"ann", "$2a$10$x", []string{"devs"}}},
+		{User: &User{Name: "ann", Hash: "$2a$10$x", Roles: []string{"devs"}}},
 		{Permission: &auth.Permission{Role: "devs", Resource: "dev:*:*", Action: "r"}},
 		{Switch: &Switch{"clientBeatInterval", "6000"}},
 		{Config: &Config{Group: "G", DataID: "a", Content: "<ü>\n\x00" + strings.Repeat("x", 100_000)}},

@@ -135,6 +135,9 @@ type User struct {
 	Name  string   `json:"username"`
 	Hash  string   `json:"password"` // bcrypt
 	Roles []string `json:"roles,omitempty"`
+	// Binding lets an import from Nactor keep the user's tokens. A restore ignores it, because tokens may
+	// have been revoked since the backup.
+	Binding auth.Binding `json:"binding,omitzero"`
 }
 
 // UsersOf returns the users in t.
@@ -146,7 +149,7 @@ func UsersOf(t auth.Tables) []*User {
 	var out []*User
 	for _, u := range t.Users {
 		slices.Sort(roles[u.Name])
-		out = append(out, &User{u.Name, u.Hash, roles[u.Name]})
+		out = append(out, &User{Name: u.Name, Hash: u.Hash, Roles: roles[u.Name]})
 	}
 	return out
 }

@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"nactor/internal/auth"
 	"nactor/internal/backup"
 	"nactor/test/harness/proctest"
 	"nactor/test/harness/replaytest"
@@ -72,7 +73,7 @@ func dump(t *testing.T, addr string, kinds ...backup.Kind) string {
 		for _, o := range resp.Data {
 			switch {
 			case o.User != nil:
-				o.User.Hash = ""
+				o.User.Hash, o.User.Binding = "", auth.Binding{} // only an import copies that
 			case o.Service != nil && !o.Service.Persistent():
 				continue
 			case o.Service != nil:

@@ -121,8 +121,21 @@ func (p *restorer) user(u *backup.User) error {
 	}
 	accounts := p.Access.Accounts()
 	have, found := accounts.User(u.Name)
+	user := p.Access.NewUserWithHash(u.Name, u.Hash)
+	var create, update auth.Change = auth.CreateUser{User: user, Admin: isAdmin, Restored: true}, auth.SetPassword{User: user}
+	keepsTokens := p.Import && u.Binding.AccountID != ""
+	if keepsTokens {
+		create = auth.ImportUser{User: user, Admin: isAdmin, Binding: u.Binding}
+		update = create
+	}
 	switch {
 	case found && have.Hash == u.Hash: // the same user, but roles may be missing
+		otherTokens := keepsTokens && accounts.Binding(u.Name).AccountID != u.Binding.AccountID && accounts.Accepts(have, u.Binding)
+		if otherTokens && u.Name != p.By.User && p.conflict("each server rejects the tokens that the other has issued") {
+			if err := p.write(backup.Updated, func() error { return p.Access.Change(p.ctx, update) }); err != nil {
+				return err
+			}
+		}
 	case p.Import && !p.Overwrite && isAdmin && accounts.Admin(u.Name):
 		// An import needs an administrator on each server. Their salted hashes differ even if the
 		// password is the same.
@@ -135,24 +148,16 @@ func (p *restorer) user(u *backup.User) error {
 		return errdefs.Rejected("the password is the same as the user name: "+
 			"change it on the source server, or create this administrator on the target with nactor user create %s --admin", u.Name)
 	case found:
-		err := p.write(backup.Updated, func() error {
-			return p.Access.Change(p.ctx, auth.SetPassword{User: p.Access.NewUserWithHash(u.Name, u.Hash)})
-		})
-		if err != nil {
+		if err := p.write(backup.Updated, func() error { return p.Access.Change(p.ctx, update) }); err != nil {
 			return err
 		}
 	default:
-		err := p.write(backup.Created, func() error {
-			return p.Access.Change(p.ctx, auth.CreateUser{User: p.Access.NewUserWithHash(u.Name, u.Hash), Admin: isAdmin, Restored: true})
-		})
-		if err != nil {
+		if err := p.write(backup.Created, func() error { return p.Access.Change(p.ctx, create) }); err != nil {
 			return err
 		}
 	}
 	if found && isAdmin && !accounts.Admin(u.Name) {
-		if err := p.write(backup.Updated, func() error {
-			return p.Access.Change(p.ctx, auth.MakeAdmin{User: p.Access.NewUserWithHash(u.Name, u.Hash)})
-		}); err != nil {
+		if err := p.write(backup.Updated, func() error { return p.Access.Change(p.ctx, auth.MakeAdmin{User: user}) }); err != nil {
 			return err
 		}
 	}

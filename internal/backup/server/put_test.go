@@ -3,8 +3,10 @@ package server
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"nactor/internal/auth"
+	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/auth/authtest"
 	"nactor/internal/backup"
@@ -66,5 +68,56 @@ func TestPutUser(t *testing.T) {
 	}
 	if u, _ := control.Accounts().User(accesstest.Reader); u.Hash == existing.Hash {
 		t.Error("the password was not overwritten")
+	}
+}
+
+func TestImportKeepsTokens(t *testing.T) {
+	now := time.Now()
+	server := func() *Server {
+		control, _ := accesstest.Control(t, func(c *access.Config) { c.Now = func() time.Time { return now } })
+		return &Server{Access: control}
+	}
+	primary, standby := server(), server()
+	change := func(s *Server, c auth.Change) {
+		t.Helper()
+		now = now.Add(time.Minute)
+		if err := s.Access.Change(t.Context(), c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	imports, overwrites := PutOptions{Import: true}, PutOptions{Import: true, Overwrite: true}
+	expect := func(when string, opts PutOptions, accepted, differs bool) {
+		t.Helper()
+		users, err := primary.List(backup.Users, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, err := standby.Put(t.Context(), users[0], opts)
+		if err != nil || (len(result.Differs) > 0) != differs {
+			t.Fatalf("%s: %+v, %v", when, result, err)
+		}
+		current, err := standby.Access.Accounts().CheckToken(primary.Access.Accounts().Claims("app", now.Add(time.Hour)), time.Hour)
+		if (err == nil) != accepted || current != accepted {
+			t.Errorf("%s: the standby responds to the primary's token with %t, %v", when, current, err)
+		}
+	}
+	change(primary, auth.CreateUser{User: authtest.User(t, "app", "first")})
+	expect("restored", PutOptions{}, false, false)
+	expect("imported over the restored user", overwrites, true, false)
+	standby = server()
+	expect("imported", imports, true, false)
+	change(primary, auth.SetPassword{User: authtest.User(t, "app", "second")})
+	expect("with a new password", overwrites, true, false)
+	change(primary, auth.RevokeTokens{Name: "app"})
+	expect("revoked on the primary", imports, false, true)
+	expect("and overwritten", overwrites, true, false)
+	change(standby, auth.RevokeTokens{Name: "app"})
+	expect("revoked on the standby", overwrites, false, false)
+	change(standby, auth.RemoveUser{Name: "app"})
+	expect("deleted on the standby", imports, false, false)
+
+	forged := backup.User{Name: "other", Hash: authtest.User(t, "", "p").Hash, Binding: auth.Binding{AccountID: "x"}}
+	if _, err := standby.Put(t.Context(), &backup.Object{User: &forged}, imports); errdefs.KindOf(err) != errdefs.KindInvalid {
+		t.Errorf("an invalid binding: %v", err)
 	}
 }

@@ -69,7 +69,9 @@ func (s *Server) List(kind backup.Kind, after string) ([]*backup.Object, error) 
 			out = append(out, &backup.Object{Namespace: new(backup.Namespace(ns))})
 		}
 	case backup.Users:
-		for _, u := range backup.UsersOf(s.Access.Accounts().Tables()) {
+		accounts := s.Access.Accounts()
+		for _, u := range backup.UsersOf(accounts.Tables()) {
+			u.Binding = accounts.Binding(u.Name)
 			out = append(out, &backup.Object{User: u})
 		}
 	case backup.Permissions:
