@@ -12,7 +12,8 @@
 // disappears when one node dies. One of the two, the leader, also mirrors the remote's instances
 // and syncs the durable objects: namespaces, configs and persistent instances. For those,
 // compare.go reads both sides, syncer.go schedules, and reconcile.go writes. offline.go syncs the
-// offline state of ephemeral instances. takeover.go, registrations.go and stopped.go serve a takeover.
+// offline state of ephemeral instances, and drains.go keeps it when they move. takeover.go,
+// registrations.go and stopped.go serve a takeover.
 //
 // Imports: the first three subpackages, copies, configs, backup/server, naming.
 package bridge

@@ -20,6 +20,7 @@ import (
 // because pushes omit offline instances. It runs on the leader only.
 type offlineSync struct {
 	session *session
+	drains  drainCopier
 
 	passMu sync.Mutex // serializes passes
 	rules  map[naming.Key]*services.Offline
@@ -51,6 +52,7 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 	defer f.passMu.Unlock()
 	s := f.session
 	rules, offline := map[naming.Key]*services.Offline{}, map[naming.Key][]*naming.Instance{}
+	unprotected := map[naming.Key][]*naming.Instance{}
 	var differences []Difference
 	for _, namespace := range s.remoteNamespaces() {
 		start := time.Now()
@@ -59,6 +61,7 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 			name := naming.Key{Namespace: namespace, Group: "*", Name: "*"}.String()
 			d := Difference{Kind: KindEphemeral, Name: name, State: Unreadable, Note: err.Error(), Synced: true}
 			differences = append(differences, d)
+			f.retain(namespace, offline)
 			continue
 		}
 		listTime += time.Since(start)
@@ -76,7 +79,7 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 			settling = settling || recent
 			disabled, updates := rules[key].Mirrorable(view, all)
 			if len(disabled) > 0 {
-				offline[key] = disabled
+				offline[key], unprotected[key] = disabled, services.Unprotected(view, all)
 			}
 			for _, update := range updates {
 				f.takeOffline(ctx, key, rules[key], update)
@@ -93,7 +96,22 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 	}
 	f.rules = rules
 	f.publish(offline, differences)
+	if !s.settings.TakeOver && !s.settings.HandOver { // those move all overrides by themselves
+		f.drains.copy(ctx, unprotected)
+	}
 	return listTime, settling
+}
+
+// retain adds the last known offline instances of a namespace that cannot be listed. They stay mirrored like
+// the online ones, and so their overrides do not expire. A takeover retains them by itself.
+func (f *offlineSync) retain(namespace string, offline map[naming.Key][]*naming.Instance) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	for key, instances := range f.offline {
+		if key.Namespace == namespace && !f.session.settings.TakeOver {
+			offline[key] = instances
+		}
+	}
 }
 
 // lookUp finds out at once whether instances that have left a list are offline. On a large remote the

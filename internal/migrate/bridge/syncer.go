@@ -73,7 +73,8 @@ type result struct {
 }
 
 func newSyncer(s *session) *syncer {
-	return &syncer{session: s, offline: &offlineSync{session: s}, results: map[subject]*result{}, touches: map[subject]int{}}
+	offline := &offlineSync{session: s, drains: drainCopier{session: s}}
+	return &syncer{session: s, offline: offline, results: map[subject]*result{}, touches: map[subject]int{}}
 }
 
 // run syncs periodically until ctx is done.
@@ -384,6 +385,9 @@ func (y *syncer) fillStatus(out *Status) {
 	differences = slices.DeleteFunc(differences, func(d Difference) bool { return !d.Synced })
 	sortDifferences(differences)
 	out.Differences = differences[:min(len(differences), maxRemaining)]
+	if problem := y.offline.drains.problem.Load(); problem != nil {
+		out.RegistrationsProblem = *problem
+	}
 	if y.lastErr != nil && out.Problem == "" {
 		out.Problem = y.lastErr.Error()
 	}

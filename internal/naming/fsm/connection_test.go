@@ -84,6 +84,26 @@ func TestHeartbeatForMirroredInstance(t *testing.T) {
 	}
 }
 
+// As on the bridged server, heartbeats leave an offline instance offline, and a registration does not.
+func TestHeartbeatForOfflineMirroredInstance(t *testing.T) {
+	for _, model := range both {
+		for _, carried := range []*naming.Instance{nil, inst("1.1.1.1", true)} {
+			s := New(model, key)
+			in := inst("1.1.1.1", true)
+			in.Client, in.Enabled = naming.MirrorClient("here"), false
+			s.Step(at(0), naming.Register{Instance: in})
+			e := s.Step(at(time.Second), naming.Beat{Addr: in.Addr(), Instance: carried})
+			if got := s.Instances()[0]; !e.Result.Known || got.Enabled || got.Client != nil {
+				t.Errorf("%v: after a heartbeat, known is %t, and the instance is %+v", model, e.Result.Known, got)
+			}
+			s.Step(at(2*time.Second), naming.Register{Instance: inst("1.1.1.1", true)})
+			if !s.Instances()[0].Enabled {
+				t.Errorf("%v: a registration leaves the instance offline", model)
+			}
+		}
+	}
+}
+
 // A registration applies even if the bridge registered the address again while it was in flight.
 func TestRegistrationOlderThanMirror(t *testing.T) {
 	for _, model := range both {

@@ -208,6 +208,9 @@ func (t *step) remove(i int) {
 func (t *step) beat(c naming.Beat) {
 	i := t.find(c.Addr, true)
 	if i >= 0 && t.instances[i].Client.IsMirror() {
+		if mirrored := t.instances[i]; !mirrored.Enabled && !t.overrides[mirrored.Addr()].Offline() {
+			c.Instance = movedOffline(mirrored.Base())
+		}
 		i = -1 // the client must register locally
 	}
 	if i < 0 {
@@ -242,6 +245,15 @@ func (t *step) beat(c naming.Beat) {
 		t.scheduleCheck(t.instances[i], in.Clock.TimeoutStart())
 	} else if in.Late && in.Clock.LastBeat() == in.Clock.TimeoutStart() && c.Ago < t.lateAfter(in) {
 		t.setLate(i, false)
+	}
+}
+
+// movedOffline returns the registration of a 1.x client whose heartbeats have moved here while it was
+// offline on a bridged server. Its SDK would register it as online, which it had no reason to do there.
+func movedOffline(mirrored *naming.Instance) *naming.Instance {
+	return &naming.Instance{
+		ID: mirrored.ID, IP: mirrored.IP, Port: mirrored.Port, Cluster: mirrored.Cluster, Weight: mirrored.Weight, Metadata: mirrored.Metadata,
+		Healthy: true, Ephemeral: true, EditedOffline: true,
 	}
 }
 

@@ -72,6 +72,9 @@ func (o *Offline) Compare(now naming.Instant, view *naming.View, all []*naming.I
 		}
 		// A registration does not end an override, so neither does an application's move to a side that lacks it.
 		override := view.Overrides[addr]
+		if local.Client.IsMirror() && isCopiedDrain(override) { // it follows the remote, like the mirrored instance
+			override = nil
+		}
 		moved := seen.mirrored != local.Client.IsMirror() && !(o.HandOver && local.Client.IsMirror())
 		broughtOnline := override.SetsEnabled() && override.Enabled // which may be yet to be pushed
 		if (moved || len(online(remotes)) < len(remotes)) && !broughtOnline {

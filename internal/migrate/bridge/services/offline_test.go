@@ -9,9 +9,9 @@ import (
 
 // lines returns the registrations of one address, a letter each: "+" is online, "-" offline and "w"
 // has another weight. A prefix applies to all: "m" for mirrored, "o" for an operator's override,
-// "i" for one that inherits the online state.
+// "i" for one that inherits the online state, "c" for a copied drain.
 func lines(spec string) (out []*naming.Instance) {
-	for _, c := range strings.TrimLeft(spec, "moi") {
+	for _, c := range strings.TrimLeft(spec, "moic") {
 		in := &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: c != '-', Ephemeral: true}
 		if c == 'w' {
 			in.Weight = 0
@@ -29,6 +29,9 @@ func viewOfLines(spec string) *naming.View {
 	if strings.ContainsAny(spec, "oi") {
 		in := v.Instances[0]
 		v.Overrides = map[naming.Addr]*naming.Override{in.Addr(): {Enabled: in.Enabled, InheritsEnabled: strings.Contains(spec, "i")}}
+	}
+	if strings.Contains(spec, "c") {
+		v.Overrides = map[naming.Addr]*naming.Override{v.Instances[0].Addr(): {Guesses: anyRegistration}}
 	}
 	return v
 }
@@ -67,6 +70,8 @@ func TestOffline(t *testing.T) {
 		{"offline again right after a push", "mo-/- mo+/- ! mo-/+", Push},
 		{"offline remotely right after a push", "mo-/- mo+/- ! mo+/-", Pull},
 		{"a push of offline has no effect", "m+/+ mo-/+ !", Push},
+		{"a copied drain is not pushed back", "mc-/+", NoFix},
+		{"unless its application has moved", "c-/+", Push},
 		{"a weight is changed", "+/+ +/w", NoFix},
 		{"the old process has another weight", "+/w+", same},
 	} {

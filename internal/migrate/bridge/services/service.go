@@ -284,7 +284,7 @@ func (s *Service) Step(now naming.Instant, view *naming.View, mirror *naming.Cli
 			p.Local = append(p.Local, naming.Unmirror(in))
 		}
 	}
-	p.Local = append(p.Local, s.mirrorBatches(whole, mirror)...)
+	p.Local = slices.Concat(p.Local, s.mirrorBatches(whole, mirror), s.endCopiedDrains(view))
 	return p
 }
 

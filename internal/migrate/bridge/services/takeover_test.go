@@ -43,8 +43,8 @@ func (w *takeover) publish(instances ...*naming.Instance) {
 	w.do(naming.Publish{Publication: naming.NewPublication(&naming.Client{ID: "app", Node: "here"}, w.NewVersion(), instances)})
 }
 
-// expect lets the bridge work, and compares what the local service then has.
-func (w *takeover) expect(want ...string) {
+// settle lets the bridge work.
+func (w *takeover) settle() {
 	w.Helper()
 	for steps := 0; ; steps++ {
 		plan := w.Step(w.now, w.local.View(), naming.MirrorClient("here"))
@@ -57,6 +57,12 @@ func (w *takeover) expect(want ...string) {
 			w.do(cmd)
 		}
 	}
+}
+
+// expect settles, and compares what the local service then has.
+func (w *takeover) expect(want ...string) {
+	w.Helper()
+	w.settle()
 	var got []string
 	for _, in := range w.local.View().Instances {
 		text, _ := in.Metadata.Get("protocol")
