@@ -24,7 +24,7 @@ func TestBridgeLeaderFailover(t *testing.T) {
 	s.remote.PutConfig("a", "theirs")
 	s.registerRemote(1)
 	s.registerLocal(2)
-	s.start()
+	s.start("--force")
 	s.awaitListed(1, 2)
 	end := s.watchRegistered(2)
 	s.start("--namespaces", "public")

@@ -164,7 +164,7 @@ func TestBridgeOfflineInstances(t *testing.T) {
 			awaitCompared(1, 2, 3)
 
 			local(1, "false")
-			s.run("bridge stop", 0)
+			s.run("bridge stop --force", 0)
 			proctest.Eventually(t, proctest.Timeout, "the last sync to take it offline", func() bool {
 				return !strings.Contains(s.remote.Listed(bridged), app(1).IP)
 			})

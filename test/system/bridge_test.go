@@ -161,7 +161,7 @@ func TestBridgeStopOutlastsUDPSubscriptions(t *testing.T) {
 	if !subscribed() {
 		t.Fatal("the client has not subscribed")
 	}
-	if out, err := nactor(t, "bridge", "stop", "--server", s.local.addr); err != nil || subscribed() {
+	if out, err := nactor(t, "bridge", "stop", "--force", "--server", s.local.addr); err != nil || subscribed() {
 		t.Errorf("the bridge has stopped under a subscriber, or not at all: %s", out)
 	}
 }
@@ -254,7 +254,7 @@ func TestBridge(t *testing.T) {
 			kept := nacostest.Service{Namespace: "public", Group: "DEFAULT_GROUP", Name: "kept"}
 			s.local.must("POST", "/nacos/v1/ns/instance", url.Values{"serviceName": {"kept"}, "ip": {app(8).IP}, "port": {"80"}, "ephemeral": {"false"}})
 			proctest.Eventually(t, proctest.Timeout, "the mirrored instance to be registered", func() bool { return s.remote.Registered(kept, app(8).IP) })
-			if out, err := nactor(t, "bridge", "stop", "--server", s.local.addr); err != nil {
+			if out, err := nactor(t, "bridge", "stop", "--force", "--server", s.local.addr); err != nil {
 				t.Error(out)
 			}
 			proctest.Eventually(t, proctest.Timeout, "each side to list only its own instances", func() bool {
@@ -276,7 +276,9 @@ func TestBridge(t *testing.T) {
 func TestBridgeLeavesNothingBehind(t *testing.T) {
 	t.Parallel()
 	for name, end := range map[string]func(*bridgeTest){
-		"ended":          func(s *bridgeTest) { s.local.must("DELETE", "/nacos/v1/core/ops/bridge", nil) },
+		"ended": func(s *bridgeTest) {
+			s.local.must("DELETE", "/nacos/v1/core/ops/bridge", url.Values{"force": {"true"}})
+		},
 		"other services": func(s *bridgeTest) { s.start("--services", "other") },
 	} {
 		t.Run(name, func(t *testing.T) {

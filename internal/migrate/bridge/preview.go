@@ -26,6 +26,8 @@ type Preview struct {
 	ConfigsLocal    PreviewList `json:"configurationsHere"`
 	ConfigsRemote   PreviewList `json:"configurationsThere"`
 	ConfigsReplaced PreviewList `json:"configurationsReplaced"`
+	// ConfigsUndecided are the configs and gray releases that keep the bridge from starting.
+	ConfigsUndecided PreviewList `json:"configurationsUndecided,omitzero"`
 	// Unsupported is what the remote uses that does not work on this server.
 	Unsupported []compat.Finding `json:"unsupported,omitzero"`
 }
@@ -94,8 +96,15 @@ func (s *session) previewChanges(ctx context.Context, out *Preview) error {
 	if err != nil {
 		return errdefs.Unavailable("list the services of the remote server: %w", err)
 	}
-	if err := s.previewConfigs(ctx, keys, out); err != nil {
+	undecided, err := s.undecidedConfigs(ctx)
+	if err == nil {
+		err = s.previewConfigs(ctx, keys, out)
+	}
+	if err != nil {
 		return errdefs.Unavailable("list the configs of the remote server: %w", err)
+	}
+	for _, name := range undecided {
+		out.ConfigsUndecided.add(name)
 	}
 	return nil
 }
@@ -121,8 +130,7 @@ func (s *session) previewConfigs(ctx context.Context, services []naming.Key, out
 		c.seed()
 	}
 	subjects := slices.DeleteFunc(slices.SortedFunc(maps.Keys(c.configSubjects()), subject.compare), func(s subject) bool {
-		e := c.cfg.Contents.Configs.Entry(s.configKey())
-		return e != nil && e.Main != nil && e.Main.MD5 == c.listing.configs[s.configKey()].MD5
+		return c.listedAlike(s.configKey())
 	})
 	var mu sync.Mutex
 	plans, errs := map[subject]merge.Plan{}, slices.Collect(maps.Values(c.listing.failed))

@@ -27,6 +27,8 @@ type Settings struct {
 	TakeOver bool `json:"takeOver,omitempty"`
 	// HandOver expects them to move to the remote, which gets their overrides beforehand.
 	HandOver bool `json:"handOver,omitempty"`
+	// Force starts the bridge although it overwrites local configs. It is not stored.
+	Force bool `json:"force,omitempty"`
 
 	// Patterns that select what to sync, with * as a wildcard. An empty list selects everything.
 	Namespaces []string `json:"namespaces,omitempty"`

@@ -29,7 +29,7 @@ type Status struct {
 	Leader  string `json:"leader,omitempty"`  // address of the leader; "" for this node
 	Version string `json:"version,omitempty"` // of the remote
 	Problem string `json:"problem,omitempty"` // why the sides are out of sync; "" if in sync
-	// RegistrationsProblem is why a takeover cannot tell an application's change from an operator's.
+	// RegistrationsProblem is why the bridge cannot tell an application's change from an operator's.
 	RegistrationsProblem string `json:"registrationsProblem,omitempty"`
 
 	Local      int      `json:"here"`                // instances that applications have registered locally
@@ -138,9 +138,9 @@ func (s *session) problem() string {
 }
 
 // Set starts or reconfigures the bridge with the JSON settings in body, after checking that the
-// remote is reachable with them. If body has the field "missing", Set instead records the
-// operator's decision on the configs that are missing from the remote: [MissingRemoved] or
-// [MissingLost]. If it has the field "imported", Set records that [Imported].
+// remote is reachable with them, and that no local content would be lost. If body has the field
+// "missing", Set instead records the operator's decision on the configs that are missing from the
+// remote: [MissingRemoved] or [MissingLost]. If it has the field "imported", Set records that [Imported].
 func (b *Bridge) Set(ctx context.Context, body []byte) error {
 	var request struct {
 		Missing  string
@@ -160,7 +160,13 @@ func (b *Bridge) Set(ctx context.Context, body []byte) error {
 	if err != nil {
 		return err
 	}
-	s.server.Close()
+	defer s.server.Close()
+	if !settings.Force {
+		if err := s.checkNoOverwrite(ctx); err != nil {
+			return err
+		}
+	}
+	settings.Force = false
 	return b.put(ctx, settings)
 }
 

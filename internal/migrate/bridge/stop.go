@@ -10,6 +10,7 @@ import (
 
 	"nactor/internal/errdefs"
 	"nactor/internal/nacosclient"
+	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 	"nactor/internal/timeouts"
 )
@@ -22,6 +23,8 @@ type StopResult struct {
 	Report  *Report `json:"report,omitempty"` // what still differs after the last sync
 	// SyncProblem is why the last sync has failed or has not run.
 	SyncProblem string `json:"syncProblem,omitempty"`
+	// Unmoved are the instances that only the bridge lists on the server that applications move to.
+	Unmoved PreviewList `json:"unmoved,omitzero"`
 }
 
 // Refusal returns why the bridge was not stopped, or nil if it was.
@@ -33,9 +36,17 @@ func (r StopResult) Refusal() error {
 		return errdefs.Unavailable("compare with the remote server: %s; the bridge keeps running: see nactor bridge stop --help", r.Problem)
 	}
 	blocking := slices.DeleteFunc(slices.Clone(r.Report.Differences), func(d Difference) bool { return !d.Blocking() })
+	if len(blocking) == 0 {
+		return errdefs.Rejected("the bridge keeps running, because %d instances have not moved yet, such as %s: see nactor bridge stop --help",
+			r.Unmoved.Count, r.Unmoved.Names[0])
+	}
 	return errdefs.Rejected("the bridge keeps running, "+
 		"because %d configs or gray releases exist only on the remote server, such as %s: see nactor bridge stop --help",
 		len(blocking), blocking[0].Name)
+}
+
+func (r StopResult) blocked() bool {
+	return r.Unmoved.Count > 0 || slices.ContainsFunc(r.Report.Differences, Difference.Blocking)
 }
 
 // Blocking reports whether stopping the bridge would leave a config or gray release behind.
@@ -55,8 +66,8 @@ const (
 
 // Stop syncs everything one last time, compares both sides, and stops the bridge. The instances
 // that it has registered are then removed from both sides. Unless force is set, the bridge keeps
-// running if there is a [Difference.Blocking], or if a reachable remote could not be checked for
-// one. also names namespaces that the remote may not reveal.
+// running if there is a [Difference.Blocking] or an instance that has not moved, or if a reachable
+// remote could not be checked for those. also names namespaces that the remote may not reveal.
 func (b *Bridge) Stop(ctx context.Context, force bool, also []string) (out StopResult, err error) {
 	if err := checkNamespaces(also); err != nil {
 		return out, err
@@ -69,7 +80,7 @@ func (b *Bridge) Stop(ctx context.Context, force bool, also []string) (out StopR
 			if !force && !b.unusable(ctx, settings) {
 				return out, nil
 			}
-		} else if !force && slices.ContainsFunc(out.Report.Differences, Difference.Blocking) {
+		} else if !force && out.blocked() {
 			return out, nil
 		}
 	}
@@ -105,13 +116,30 @@ func (b *Bridge) finish(ctx context.Context, settings Settings, also []string, o
 	if err != nil {
 		return err
 	}
-	out.Report = &report
+	out.Report, out.Unmoved = &report, b.unmoved(settings)
 	for _, d := range report.Differences {
 		if d.Synced && d.Kind == KindConfig && d.State == Unreadable {
 			return errors.New(d.String())
 		}
 	}
 	return nil
+}
+
+// unmoved returns the instances that a stop would take from the consumers that have moved: the
+// mirrored ones, or in a hand-over those that have a copy.
+func (b *Bridge) unmoved(settings Settings) (out PreviewList) {
+	for _, key := range slices.SortedFunc(b.cfg.Views.Services(""), naming.Key.Compare) {
+		view := b.cfg.Views.View(key)
+		if view == nil || !settings.selects(key) {
+			continue
+		}
+		for _, in := range view.Registered() {
+			if in.Ephemeral && in.Client.IsMirror() != settings.HandOver {
+				out.add(key.String() + " " + instancePart(in))
+			}
+		}
+	}
+	return out
 }
 
 // outlastSubscriptions waits while a 1.x client may have just moved, in either direction. The server that

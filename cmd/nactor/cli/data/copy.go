@@ -71,13 +71,16 @@ func kindsFlag(c *cobra.Command, kinds *[]string, all []backup.Kind) {
 }
 
 // parseKinds returns the kinds selected by --only, in the order of all. An empty list selects all
-// kinds.
+// kinds, and "configs" is short for "configurations".
 func parseKinds(names []string, all []backup.Kind) ([]backup.Kind, error) {
 	if len(names) == 0 {
 		return all, nil
 	}
-	for _, name := range names {
-		if !slices.Contains(all, backup.Kind(name)) {
+	for i, name := range names {
+		if name == "configs" {
+			names[i] = string(backup.Configs)
+		}
+		if !slices.Contains(all, backup.Kind(names[i])) {
 			return nil, exit.With(exit.Usage, fmt.Errorf("--only: %q is not one of %v", name, all))
 		}
 	}

@@ -55,6 +55,9 @@ func bridgeStartCommand() *cobra.Command {
 instances, so applications discover each other through either one, and can migrate
 or roll back at any time. Run it again to change the options.
 
+If a config has other content on each server, and no bridge has synced it before, either
+may be the newer. The command then exits with 1, unless --force lets the remote's win.
+
 If the remote server requires authentication, pass --user. The password is read from
 NACTOR_BRIDGE_PASSWORD, a prompt or stdin. This server stores it, because it has to
 log in again whenever its token expires.
@@ -112,6 +115,7 @@ to the instances' ports, in order to drop those that stop on the way.`,
 	resolver.AddFlag(c)
 	f.BoolVar(&preview, "dry-run", false, "show what would be synced, without changing anything")
 	f.BoolVar(&preview, "preview", false, "same as --dry-run")
+	f.BoolVar(&opts.Force, "force", false, "overwrite the configs that differ with those of the remote server")
 	f.BoolVar(&opts.MergePersistent, "merge-persistent", false, "sync persistent instances like configs")
 	f.BoolVar(&opts.HandOver, "hand-over", false, "leave the overrides of instances that move there to bridge hand-over")
 	f.BoolVar(&opts.TakeOver, "take-over", false, "keep operators' edits of instances that move here")
@@ -147,13 +151,20 @@ func printPreview(w io.Writer, p bridge.Preview) {
 		{"configs would be overwritten on this server", p.ConfigsReplaced},
 		{"configs would be copied to the remote server", p.ConfigsRemote},
 	} {
-		fmt.Fprintf(w, "%d %s\n", section.Count, section.label)
-		for _, name := range section.Names {
-			fmt.Fprintf(w, "  %s\n", cli.Sanitize(name))
-		}
+		printCounted(w, section.label, section.PreviewList)
+	}
+	if p.ConfigsUndecided.Count > 0 {
+		printCounted(w, "configs or gray releases may be newer on this server, so the bridge would start only with --force", p.ConfigsUndecided)
 	}
 	printUnsupported(w, p.Unsupported)
 	fmt.Fprintln(w, "Nothing was changed.")
+}
+
+func printCounted(w io.Writer, label string, list bridge.PreviewList) {
+	fmt.Fprintf(w, "%d %s\n", list.Count, label)
+	for _, name := range list.Names {
+		fmt.Fprintf(w, "  %s\n", cli.Sanitize(name))
+	}
 }
 
 func bridgeStatusCommand() *cobra.Command {
@@ -222,7 +233,11 @@ func printBridge(w io.Writer, s bridge.Status) (migrated bool) {
 		fmt.Fprintf(w, "Not in sync: %s\n", cli.Sanitize(s.Problem))
 	}
 	if s.RegistrationsProblem != "" {
-		fmt.Fprintf(w, "Cannot read Nacos's port 9849, so changes of moving applications are undone: %s\n", cli.Sanitize(s.RegistrationsProblem))
+		harm := "applications that have taken themselves offline stay offline when they move"
+		if s.TakeOver {
+			harm = "changes of moving applications are undone"
+		}
+		fmt.Fprintf(w, "Cannot read Nacos's port 9849, so %s: %s\n", harm, cli.Sanitize(s.RegistrationsProblem))
 	}
 	if s.Missing > 0 {
 		fmt.Fprintf(w, "%d configs disappeared from the remote server at once. "+
@@ -298,9 +313,10 @@ func bridgeStopCommand() *cobra.Command {
 later, each server lists only the instances registered with it. With 1.x subscribers it
 first waits up to 40 s, because a server still pushes to a client that has just left it.
 
-While configs or gray releases exist only on the remote server, or its configs cannot be
-read, it exits with 1 and the bridge keeps running, unless --force is given. If the
-remote server is unreachable, the bridge stops without a last sync.
+While instances, configs or gray releases exist only on the remote server, or its configs
+cannot be read, it exits with 1 and the bridge keeps running. To stop anyway, as after a
+rollback, add --force. If the remote server is unreachable or is this server, the bridge
+stops without a last sync.
 
 Without --force, it exits with 7 if no bridge is running.`,
 		Args: cobra.NoArgs,
@@ -317,7 +333,7 @@ Without --force, it exits with 7 if no bridge is running.`,
 		},
 	}
 	server.AddFlag(c)
-	c.Flags().BoolVar(&force, "force", false, "stop even if configs exist only on the remote server")
+	c.Flags().BoolVar(&force, "force", false, "stop even if instances or configs exist only on the remote server")
 	namespaceFlag(c, &namespaces)
 	return c
 }
@@ -348,9 +364,16 @@ func printStop(w io.Writer, result bridge.StopResult) error {
 	if !result.Stopped && result.Problem != "" {
 		return errors.New("the bridge keeps running, because configs may exist only on the remote server: try again, or use --force")
 	}
-	if !result.Stopped {
+	if result.Unmoved.Count > 0 {
+		printCounted(w, "instances have not moved", result.Unmoved)
+	}
+	if !result.Stopped && slices.ContainsFunc(result.Report.Differences, bridge.Difference.Blocking) {
 		return errors.New("the bridge keeps running, because configs or gray releases exist only on the remote server: " +
 			"copy or delete them, or use --force")
+	}
+	if !result.Stopped {
+		return errors.New("the bridge keeps running, because consumers would lose the instances that have not moved: " +
+			"move their applications, import the persistent instances, or use --force")
 	}
 	fmt.Fprintln(w, "Bridge stopped.")
 	return nil
