@@ -64,9 +64,12 @@ func (b *Writer) write(l line) error {
 	return e.Encode(l)
 }
 
-// Add writes an object.
+// Add writes an object, without a [User.Binding].
 func (b *Writer) Add(o *Object) error {
 	b.trailer.Objects++
+	if u := o.User; u != nil {
+		o = &Object{User: &User{Name: u.Name, Hash: u.Hash, Roles: u.Roles}}
+	}
 	return b.write(line{Object: o})
 }
 

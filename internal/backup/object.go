@@ -135,8 +135,8 @@ type User struct {
 	Name  string   `json:"username"`
 	Hash  string   `json:"password"` // bcrypt
 	Roles []string `json:"roles,omitempty"`
-	// Binding lets an import from Nactor keep the user's tokens. A restore ignores it, because tokens may
-	// have been revoked since the backup.
+	// Binding lets an import from Nactor keep the user's tokens. A backup lacks it, because tokens may
+	// be revoked before the restore.
 	Binding auth.Binding `json:"binding,omitzero"`
 }
 
