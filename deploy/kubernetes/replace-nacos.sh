@@ -175,7 +175,7 @@ set_phase() {
 }
 
 bridge_is() { nactor bridge status --json | jq -e "(.data // .) | if $1 then true else \"\(${2:-.problem} // \"\")\" | halt_error(1) end" >/dev/null; }
-set_bridge() { nactor bridge start --merge-persistent --to "$(nacos_ips | sed 's|.*|http://&:8848|' | paste -sd, -)" ${token:+--user "$user"} "$@" >/dev/null; }
+set_bridge() { nactor bridge start --force --merge-persistent --to "$(nacos_ips | sed 's|.*|http://&:8848|' | paste -sd, -)" ${token:+--user "$user"} "$@" >/dev/null; }
 await_bridge() { await 300 "the bridge to connect" bridge_is '.on and .problem == null'; }
 stop_bridge() { nactor bridge stop --force >/dev/null; }
 
@@ -319,6 +319,9 @@ secret() { # NAME; reads an object of its values
 
 # check_nacos refuses what the switch could not handle, or would lose. It sets version.
 check_nacos() {
+    local owner
+    owner=$(kube get statefulset "$nacos" -o json | jq -r '.metadata.ownerReferences[0] // empty | "\(.kind)/\(.name)"')
+    [ -z "$owner" ] || die "$owner manages $nacos, and would undo the switch. First run: kubectl -n $namespace delete $owner --cascade=orphan. Nothing was changed"
     is_ready "$nacos" || die "not all pods of $nacos are ready. Nothing was changed"
     version=$(kube exec "$nacos-0" -c "$(container)" -- sh -c 'curl -s -m 20 --noproxy "*" "$1" || wget -qO- -T 20 "$1" || true' - \
         http://127.0.0.1:8848/nacos/v1/console/server/state 2>/dev/null | jq -Rrs 'fromjson? | .version? // ""')
@@ -424,7 +427,7 @@ check() {
     [ -z "$ip" ] || [ "${DROP_POD_NAMES:-}" = true ] ||
         die "${ip#*.} is not headless, so the switch would end names such as $ip. Once all applications use ${ip#*.}, set DROP_POD_NAMES=true. Nothing was changed"
 }
-check_image() { [[ $(nactor bridge follow-log --help) = *'follow-log [NODE'* ]] || die "Nactor's image is older than this script: install one of the same version"; }
+check_image() { [[ $(nactor bridge --help) = *' fence '* ]] || die "Nactor's image is older than this script: install one of the same version"; }
 check_port_9849() {
     # shellcheck disable=SC2046
     kube exec "$via" -c nactor -- sh -c 'for ip; do
@@ -464,8 +467,6 @@ copy_data() {
     forget # the bridge could not tell which imported instances Nacos has deleted since
     if shares_database; then set_bridge --take-over --services '*'; else set_bridge --take-over; fi
     await_bridge
-    [ "${SKIP_PORT_9849:-}" = true ] || await 30 "Nactor to read Nacos's port 9849, without which it would undo what applications change during the switch.
-Nacos still serves. Allow those connections, set SKIP_PORT_9849=true, or give up with the command back" bridge_is '.registrationsProblem == null' .registrationsProblem
 }
 
 # These functions act on the Nacos pods at $hosts.
@@ -478,7 +479,7 @@ from_each_nacos() {
 
 # Open connections go on sending registrations and heartbeats to Nacos. A 503 moves a connection to Nactor, but an SDK
 # may have more of them than attempts. So a registration gets "100 Continue", waits until Nacos ends, and is retried.
-HOLD='{healthCheckEnabled: false, limitedUrlMap: ([("v1", "v2") | {"/nacos/\(.)/ns/instance?": 100, "/nacos/\(.)/ns/instance/beat": 503}] | add)}'
+HOLD='{healthCheckEnabled: false, limitedUrlMap: {"/nacos/v1/ns/instance?": 100, "/nacos/v1/ns/instance/beat": 503}}'
 # Without pushes, Nacos's lists keep the instances of the clients that leave. The 423 reveals that state where switches are hidden.
 FREEZE="$HOLD"' * {pushEnabled: false, limitedUrlMap: {"/nacos/v1/ns/operator/switches?frozen": 423}}'
 
@@ -525,16 +526,18 @@ is_frozen() {
 }
 start_move() {
     local step
-    for step in hold freeze move; do jq -c --arg step $step 'select(.step == $step)' "$tmp" | curl_config | sed "s/^/$step /"; done |
-        kube exec -i "$via" -c nactor -- sh -c 'c=$(cat)
+    { echo "$token" && for step in hold freeze move; do jq -c --arg step $step 'select(.step == $step)' "$tmp" | curl_config | sed "s/^/$step /"; done; } |
+        kube exec -i "$via" -c nactor -- sh -c 'read -r t; c=$(cat)
             send() { printf "%s\n" "$c" | sed -n "s/^$1 //p" | curl -K - 2>/dev/null; }
             must() { out=$(send "$1"); if echo "$out" | grep ^@nactor-status@ | grep -qv "@200 "; then echo "$out" && exit 1; fi; }
             sleep 1 # for kube-proxy
             must hold
+            NACTOR_TOKEN=$t target/nactor bridge fence overrides >/dev/null 2>&1 # /v2 passes the hold
             sleep 2 # for the last writes to reach the lists of all nodes
             must freeze
             send move >/dev/null || true'
 }
+fence() { nactor bridge fence all 2>&3; }
 # Old requests could name a failed pod, or undo the freeze.
 retry_move() { prepare_move && start_move; }
 
@@ -573,8 +576,8 @@ whole_lines() { jq -Rr --unbuffered 'select(test("Client (change|remove|connecti
 start_follow_log() {
     local line
     # shellcheck disable=SC2046
-    line=$(kube exec -i "$via" -c nactor -- sh -c 'read -r t; { NACTOR_TOKEN=$t target/nactor bridge follow-log "$@" 2>&1 & } | head -n 1' \
-        - $(ready_pods "$nacos" | to_ips | sed 's/$/:8848/') <<<"$token")
+    line=$(kube exec -i "$via" -c nactor -- sh -c 'read -r t; { NACTOR_TOKEN=$t target/nactor bridge follow-log "$@" 2>&1 & } |
+        while read -r line; do case $line in Warning*) echo "$line" >&2 ;; *) exec echo "$line" ;; esac; done' - $(ready_pods "$nacos" | to_ips | sed 's/$/:8848/') <<<"$token")
     echo "$line" && [[ $line = :* ]]
 }
 
@@ -585,8 +588,8 @@ running_follow_log() {
         kube exec -i "$via" -c nactor -- curl -fs -m 5 --noproxy '*' -d '' "http://localhost$log" </dev/null 2>/dev/null && echo "$log"
 }
 
-# refresh_lists EPHEMERAL updates the frozen lists of all other services: Raft may be slow, and from 2.3 on, SDKs write
-# persistent instances over gRPC. Only a deletion does that, which a node refuses unless its list is empty.
+# refresh_lists EPHEMERAL updates the frozen lists of all other services: Raft may be slow, and persistent writes over
+# gRPC and /v2 pass the hold. Only a deletion does that, which a node refuses unless its list is empty.
 # Before 2.1.1, it then lists the instances as ephemeral, which the bridge can correct only in a service that it knows.
 refresh_lists() {
     local kinds deletions unknown=persistent
@@ -616,6 +619,7 @@ runs_2x_logic() { [ "$(saved .upgraded)" = all ] || [ "$(saved .upgraded)" = "$(
 # has the services with ephemeral instances.
 empty_nacos() {
     local hosts log give_up="; if Nacos has failed, go on without its last changes: kubectl -n $namespace scale statefulset $nacos --replicas=0"
+    nactor bridge fence prepare || true # Nacos may have failed; otherwise the fence warns
     if ! prepare_move 2>/dev/null; then
         point nactor "$name" # applications are better off there
         await 60 "Nacos to respond$give_up" prepare_move
@@ -634,6 +638,7 @@ empty_nacos() {
         hosts=$(ready_pods "$nacos" | to_ips)
     fi
     await 60 "Nacos to send its clients away$give_up" send_away 3>&2
+    await 60 "Nacos to stop its writes$give_up" fence 3>&2
     await 60 "Nacos to update its lists$give_up" refresh_lists "$1"
     sync_first=true await_copied 60 remote "$give_up"
 }
@@ -684,6 +689,8 @@ switch() {
         await_copied 900 remote
         compare_lists "$(nacos_ips | sed -n 1p)" # Nacos's own nodes and pushes can disagree on the rest
         compare_settings
+        [ "${SKIP_PORT_9849:-}" = true ] || await 30 "Nactor to read Nacos's port 9849, without which it would undo what applications change during the switch.
+Nacos still serves. Allow those connections, set SKIP_PORT_9849=true, or give up with the command back" bridge_is '.registrationsProblem == null' .registrationsProblem
         hidden=$(hidden_switches)
         upgraded=$(upgraded_containers 300)
         state=$(nacos_ips | sed -n 1p | jq -R '{host: ., path: "/v1/ns/operator/switches"}' | fetch |
@@ -864,11 +871,6 @@ keep_reloading() {
             read -r _; sleep 20; kill $!' - $(nacos_ips) >/dev/null 2>&1 &
 }
 
-# A new Java process can take longer for its first publication than an SDK waits, and again for its first update.
-warm_up() {
-    jq -Rc '{host: ., method: ("POST", "POST", "DELETE"), path: "/v1/cs/configs", query: {dataId: "replace-nacos-probe", group: "NACTOR", content: "warm"}}' <<<"$ips" | fetch >/dev/null
-}
-
 # Connections outlast a change of selector, so a command in the pod ends them. It gets a line once the names
 # lead to Nacos. If this script is killed, the pod finishes what cannot wait for a rerun.
 move_clients() {
@@ -917,7 +919,7 @@ hand_over_has_ended() {
 abandon() {
     kube scale statefulset "$name" --replicas=0 >/dev/null # its clients and its bridge must leave
     restore_headless
-    # Only a restart ends what start_move has set.
+    # Only a restart ends the freeze and the fence.
     [ "$phase" != switching ] || is_gone || nacos_pods | jq '.[]' | kube delete -f - --ignore-not-found >/dev/null
     write_hosts '' 2>/dev/null || true # a pod that starts later has no such lines
     kube scale statefulset "$nacos" --replicas="$(saved .replicas)" >/dev/null
@@ -939,7 +941,6 @@ start_and_fill() {
     ips=$(nacos_ips)
     [ "${SKIP_PORT_9849:-}" = true ] || check_port_9849
     check_database
-    warm_up
     copy_health_checks
     fill_nacos
     await_copied 900 local
@@ -953,10 +954,7 @@ start_and_fill() {
 back() {
     [[ ! $phase =~ ^(installed|returned)$ ]] || die "there is no switch of $nacos to undo"
     [ "$phase" = nacos ] || shares_database || die "Nacos cannot read Nactor's embedded storage: install it under other names, and use a bridge (docs/migration.md)"
-    if [ "${ABANDON_NACTOR:-}" = true ]; then
-        abandon
-        return
-    fi
+    [ "${ABANDON_NACTOR:-}" != true ] || { abandon; return; }
     find_ready_pod ". To go back without its persistent instances and overrides, set ABANDON_NACTOR=true"
     check_image
     log_in localhost
@@ -1031,7 +1029,7 @@ remove() {
             kube get service "$object" -o json | jq '.spec.ports |= (map(select(.targetPort | IN(8848, 9848))) as $kept | if $kept == [] then . else $kept end)' | kube replace -f - -o json
         done | jq -s --argjson pods "$(alias_ips)" '{aliases: {$pods, services: (map({(.metadata.name): {spec: (.spec | del(.selector)),
             annotations: (.metadata.annotations | with_entries(select(.key | test("helm.sh/|kubectl.kubernetes.io/|argoproj.io/") | not)))}}) | add)}}' >"$tmp"
-        [[ $(helm upgrade --help) != *--force-conflicts* ]] || force=(--force-conflicts)
+        [[ $(helm upgrade --help) != *--force-conflicts* ]] || force=(--force-conflicts --server-side=true) # also for a release of Helm 3
         helm -n "$namespace" upgrade "$release" "$chart" --reuse-values -f "$tmp" ${force[@]+"${force[@]}"} "$@" >/dev/null 2> >(quiet)
         state=$(jq -c --arg old "$old" '{owned: true, $old}' <<<"$state")
         set_phase removing

@@ -346,6 +346,11 @@ scene_unsupported() {
     kubectl set env statefulset/nacos NACTOR_AS_VERSION=1.4.2 >/dev/null
     rolled_out nacos
     rejects 'reports 1.4.2' install
+    owner=$(kubectl create configmap operator -o 'jsonpath={.metadata.uid}')
+    kubectl patch statefulset nacos -p '{"metadata": {"ownerReferences": [{"apiVersion": "v1", "kind": "ConfigMap", "name": "operator", "uid": "'"$owner"'"}]}}' >/dev/null
+    rejects 'delete ConfigMap/operator --cascade=orphan' install
+    kubectl delete ConfigMap/operator --cascade=orphan >/dev/null
+    rejects 'reports 1.4.2' install
     # Nacos 3 has no version at that path.
     kubectl patch statefulset nacos -p '{"spec": {"template": {"spec": {"containers": [{"name": "nacos", "readinessProbe": null, "command": ["sleep", "600"]}],
         "terminationGracePeriodSeconds": 1}}}}' >/dev/null
@@ -407,7 +412,7 @@ scene_log() (
     eval 'NAMING_LOG=naming.log via=nactor-0 namespace=default name=nactor nacos=nacos tmp=requests HOLD=hold FREEZE=freeze'
     disconnect='INFO Client connection 1600000000000_127.0.0.1_40000 disconnect, remove instances and subscribers'
     logged_removal earlier >naming.log
-    for stub in ready_pods from_each_nacos switch_requests clients say set_selectors await await_copied; do eval "$stub() { :; }"; done
+    for stub in ready_pods from_each_nacos switch_requests clients say nactor set_selectors await await_copied; do eval "$stub() { :; }"; done
     is_frozen() { [ -e frozen ]; }
     start_follow_log() { { echo "$disconnect" && logged_removal meanwhile; } >>naming.log && echo :18848/secret; }
     start_move() { is_frozen || { touch frozen && logged_removal a >>naming.log; }; }

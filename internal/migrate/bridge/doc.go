@@ -5,6 +5,7 @@
 //	services     sync rules for services
 //	merge        sync rules for durable objects
 //	nacos        client of the remote
+//	fence        the command that stops the remote's writes at the end of a takeover
 //	handover     the command that moves all clients to the remote
 //
 // A local instance that the bridge registers on the remote is a copy. A remote instance that it

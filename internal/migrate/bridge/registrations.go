@@ -1,6 +1,7 @@
 package bridge
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -20,6 +21,7 @@ type registrations struct {
 	mu     sync.Mutex
 	known  map[registeredAt][]registration
 	readAt time.Time
+	err    error // why the last reading has failed
 }
 
 type registeredAt struct {
@@ -58,7 +60,26 @@ func (r *registrations) update(now time.Time, read nacosclient.Registrations) {
 			}
 		}
 	}
-	r.known, r.readAt = known, now
+	r.known, r.readAt, r.err = known, now, nil
+}
+
+// fail records a failed reading, and reports whether the previous one has not failed.
+func (r *registrations) fail(err error) (first bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	first = r.err == nil
+	r.err = err
+	return first
+}
+
+// problem returns why the registrations are not current, or nil.
+func (r *registrations) problem() error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.err == nil && r.readAt.IsZero() {
+		return errConnecting
+	}
+	return r.err
 }
 
 // of returns the registrations at the address of an instance.
@@ -76,34 +97,13 @@ const readBackoffFactor = 4
 
 // readEphemeral keeps the ephemeral registrations of a takeover current, until that fails.
 func (b *Bridge) readEphemeral(ctx context.Context, t *takeover, server *nacos.Server) {
-	err := t.ephemeral.follow(ctx, &t.frozen, server, func(conn *nacosclient.Conn) (nacosclient.Registrations, error) {
-		read, err := conn.EphemeralRegistrations()
-		if err == nil {
-			t.unreadable.Store(nil)
-		}
-		return read, err
-	})
-	if ctx.Err() == nil && t.unreadable.Load() != nil && t.unreadable.Swap(&err) == &errConnecting {
-		b.cfg.Logger.Warn("cannot read the registrations of the remote server, so a change that an application makes while it moves "+
-			"here will be undone; allow connections to Nacos's port 9849", "err", err)
-	}
-}
-
-// registrationsProblem returns why a takeover has yet to read the remote's registrations, or "".
-func (b *Bridge) registrationsProblem() string {
-	t := b.takeover.Load()
-	if t == nil {
-		return errConnecting.Error()
-	}
-	if err := t.unreadable.Load(); err != nil {
-		return (*err).Error()
-	}
-	return ""
+	err := t.ephemeral.follow(ctx, &t.frozen, server, (*nacosclient.Conn).EphemeralRegistrations)
+	b.reportUnread(ctx, t, &t.ephemeral, err)
 }
 
 // readPersistent does the same for the persistent ones, which takes longer.
 func (b *Bridge) readPersistent(ctx context.Context, t *takeover, server *nacos.Server) {
-	_ = t.persistent.follow(ctx, &t.frozen, server, func(conn *nacosclient.Conn) (nacosclient.Registrations, error) { // the other one warns
+	err := t.persistent.follow(ctx, &t.frozen, server, func(conn *nacosclient.Conn) (nacosclient.Registrations, error) {
 		var at []*naming.Instance
 		for key, in := range b.takenOver() {
 			if !in.Ephemeral && !b.Claimed(key, in) {
@@ -112,6 +112,27 @@ func (b *Bridge) readPersistent(ctx context.Context, t *takeover, server *nacos.
 		}
 		return conn.PersistentRegistrations(ctx, at)
 	})
+	b.reportUnread(ctx, t, &t.persistent, err)
+}
+
+// reportUnread reports a failed reading, unless the remote is frozen and so needs none.
+func (b *Bridge) reportUnread(ctx context.Context, t *takeover, r *registrations, err error) {
+	if ctx.Err() == nil && !t.frozen.Load() && r.fail(err) {
+		b.cfg.Logger.Warn("cannot read the registrations of the remote server, so a change that an application makes while it moves "+
+			"here will be undone; allow connections to Nacos's port 9849", "err", err)
+	}
+}
+
+// registrationsProblem returns why a takeover does not know the remote's current registrations, or "".
+func (b *Bridge) registrationsProblem() string {
+	err := errConnecting
+	if t := b.takeover.Load(); t != nil {
+		err = cmp.Or(t.ephemeral.problem(), t.persistent.problem())
+	}
+	if err == nil {
+		return ""
+	}
+	return err.Error()
 }
 
 // follow updates the registrations until that fails. It pauses while the lists are frozen, which they must match.

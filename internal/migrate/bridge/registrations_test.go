@@ -43,3 +43,18 @@ func TestRegistrationsOutlastTheListsThatShowThem(t *testing.T) {
 		}
 	}
 }
+
+func TestEveryFailedReadingIsAProblem(t *testing.T) {
+	var r registrations
+	if r.problem() == nil {
+		t.Error("there is no problem before the first reading")
+	}
+	for range 2 {
+		if r.update(time.Now(), nil); r.problem() != nil {
+			t.Errorf("after a reading: %v", r.problem())
+		}
+		if r.fail(errChanging); r.problem() != errChanging {
+			t.Errorf("after a failure: %v", r.problem())
+		}
+	}
+}

@@ -46,6 +46,9 @@ type Status struct {
 	Differences []Difference `json:"differences,omitempty"`
 }
 
+// Nodes returns the addresses of the remote's nodes. The bridge reads from the first that responds.
+func (s Status) Nodes() []string { return Settings{To: s.To}.addresses() }
+
 // maxRemaining limits the length of the lists in a [Status].
 const maxRemaining = 100
 

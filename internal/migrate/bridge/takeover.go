@@ -26,8 +26,6 @@ type takeover struct {
 	beats  beatForwarder
 
 	ephemeral, persistent registrations
-	// unreadable is why the ephemeral ones have never been read, or nil.
-	unreadable atomic.Pointer[error]
 
 	subscribers atomic.Pointer[subscribers] // nil until they have been read
 }
@@ -80,7 +78,6 @@ func (b *Bridge) runTakeovers(ctx context.Context) {
 
 func (b *Bridge) runTakeover(ctx context.Context, id string) {
 	t := &takeover{}
-	t.unreadable.Store(&errConnecting)
 	b.takeover.Store(t)
 	defer b.takeover.Store(nil)
 	var wg sync.WaitGroup

@@ -39,7 +39,7 @@ Start the bridge, point your applications at this server, and stop the bridge wh
 "nactor bridge status" shows that all of them have migrated.`,
 	}
 	c.AddCommand(bridgeStartCommand(), bridgeStatusCommand(), bridgeVerifyCommand(), bridgeMissingCommand(),
-		bridgeFollowLogCommand(), bridgeHandOverCommand(), bridgeStopCommand())
+		bridgeFollowLogCommand(), bridgeFenceCommand(), bridgeHandOverCommand(), bridgeStopCommand())
 	return c
 }
 

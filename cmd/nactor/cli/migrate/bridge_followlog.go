@@ -58,9 +58,9 @@ the client's IP address.`,
 			}
 			defer log.Close()
 			outlastCaller()
-			fmt.Fprintln(cmd.OutOrStdout(), log.Target)
 			warn := warner(cmd)
-			warn(unread)
+			warn(unread) // first, because a script stops reading at the next line
+			fmt.Fprintln(cmd.OutOrStdout(), log.Target)
 			here := local.SyncAPI(nacosclient.V1API)
 			copies.FollowLog(ctx, log.Lines, registered, listed, func(ctx context.Context, key naming.Key, in *naming.Instance) error {
 				return here.WriteInstance(ctx, http.MethodDelete, key, in)

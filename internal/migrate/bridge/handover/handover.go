@@ -88,7 +88,10 @@ func (h handover) run(ctx context.Context) (left int, err error) {
 	if err := overrides.first(ctx, before); err != nil {
 		return 0, err
 	}
-	earlier, _ := h.java.Registered(ctx)  // without it, the log goes by IP addresses
+	earlier, err := h.java.Registered(ctx) // without it, the log goes by IP addresses
+	if err != nil {
+		h.Warn(fmt.Errorf("read Nacos's registrations, so a change that an application makes there can stay hidden for 30 s: %w", err))
+	}
 	h.keepAllOffline(ctx, writes, before) // that may have taken long
 	h.Ready()
 	deregistrations, stopReading := collectDeregistrations(h.Log)

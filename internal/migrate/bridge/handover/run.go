@@ -9,6 +9,9 @@ package handover
 import (
 	"bufio"
 	"context"
+	"fmt"
+	"net/http"
+	"net/url"
 
 	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/nacosclient"
@@ -41,6 +44,7 @@ func Run(ctx context.Context, local *admin.Client, remote []*admin.Client, o Opt
 		return 0, local.WithLoginHint(err)
 	}
 	for _, node := range remote {
+		o.Warn(warmUpHTTP(ctx, node))
 		o.Warn(node.WarmUp(ctx))
 	}
 	nodes, err := admin.DialNacosNodes(ctx, remote)
@@ -62,6 +66,18 @@ func Run(ctx context.Context, local *admin.Client, remote []*admin.Client, o Opt
 	retry, cancel := context.WithTimeout(ctx, naming.ConnectionGrace)
 	defer cancel()
 	return left, wake.Retry(retry, retryInterval, func() error { return h.nactor.SendAway(retry) })
+}
+
+// warmUpHTTP creates, updates and deletes a config. A new Java process can take longer for its first
+// publication than an SDK waits, and again for its first update.
+func warmUpHTTP(ctx context.Context, node *admin.Client) error {
+	config := url.Values{"dataId": {"warm-up"}, "group": {"NACTOR"}, "content": {"warm"}}
+	for _, method := range []string{http.MethodPost, http.MethodPost, http.MethodDelete} {
+		if _, err := node.Send(ctx, method, "/v1/cs/configs", config); err != nil {
+			return fmt.Errorf("warm up %s: %w", node.Address, err)
+		}
+	}
+	return nil
 }
 
 // javaCluster implements [destination]. It writes to the first node.
