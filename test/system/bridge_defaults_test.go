@@ -110,3 +110,23 @@ func TestBridgeStartOverwritesNoContent(t *testing.T) {
 	s.run(start+" --force", 0)
 	s.awaitConfig("same", "old")
 }
+
+// An application registers on the remote, moves, and deregisters here before the bridge has seen the instance.
+func TestTakeoverCopiesNoDeregisteredInstance(t *testing.T) {
+	t.Parallel()
+	s, _ := newBridgeTest(t, "2.5.1")
+	s.start("--take-over", "--merge-persistent")
+	thaw := s.remote.FreezeLists()
+	for i := 1; i <= 2; i++ {
+		in := app(i)
+		in.Ephemeral = false
+		s.remote.RegisterPersistent(bridged, in)
+	}
+	s.local.must("DELETE", "/nacos/v1/ns/instance", params("", "serviceName", "s", "ip", app(1).IP, "port", "80", "ephemeral", "false"))
+	thaw()
+	proctest.Eventually(t, proctest.Timeout, "the copy", func() bool { return strings.Contains(s.listLocal(), app(2).IP) })
+	s.awaitDifferences()
+	if strings.Contains(s.listLocal(), app(1).IP) {
+		t.Error("the deregistered instance is back")
+	}
+}

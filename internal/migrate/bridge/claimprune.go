@@ -62,10 +62,10 @@ func (b *Bridge) pruneClaims(ctx context.Context, earlier map[string]cachedClaim
 		kept := claimsDocument{Bridge: shard.Bridge, Imported: maps.Clone(shard.Imported)}
 		maps.DeleteFunc(kept.Imported, func(instance string, _ bool) bool { return earlier[name].Imported[instance] && !known[instance] })
 		if settings.On() && shard.Bridge == settings.ID {
-			kept.Counts = b.liveCounts(shard.Counts, earlier[name].Counts, known)
+			kept.Counts, kept.Removed = b.liveCounts(shard.Counts, earlier[name].Counts, known), shard.Removed
 		}
 		data, err := kept.encode()
-		unchanged := len(data) > 0 && len(kept.Imported) == len(shard.Imported) &&
+		unchanged := len(data) > 0 && len(kept.Imported) == len(shard.Imported) && len(kept.Removed) == len(shard.Removed) &&
 			(len(shard.Counts) == 0 || reflect.DeepEqual(kept.Counts, shard.Counts))
 		if err == nil && !unchanged {
 			_, err = b.cfg.Documents.PutDocument(ctx, name, shard.version, data)

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"time"
 
 	"nactor/internal/backup/server"
 	"nactor/internal/errdefs"
@@ -24,6 +26,8 @@ type claimsDocument struct {
 	// Imported has the instances that an import has created and no application has registered since,
 	// with or without a bridge. Only their deregistration is copied.
 	Imported map[string]bool `json:"imported,omitempty"`
+	// Removed has the times of a takeover's local deregistrations that no registration has followed.
+	Removed map[string]time.Time `json:"removed,omitempty"`
 }
 
 func importedName(key naming.Key, part string) string { return key.String() + " " + part }
@@ -42,7 +46,7 @@ func claimsDocumentName(key naming.Key) string {
 // encode returns the stored form, which is empty if there is nothing to keep: the store cannot
 // delete a document.
 func (doc claimsDocument) encode() ([]byte, error) {
-	if len(doc.Counts)+len(doc.Imported) == 0 {
+	if len(doc.Counts)+len(doc.Imported)+len(doc.Removed) == 0 {
 		return nil, nil
 	}
 	return json.Marshal(doc)
@@ -52,6 +56,9 @@ func readClaims(documents Documents, settings Settings, key naming.Key) (doc cla
 	data, version, err := documents.Document(claimsDocumentName(key))
 	if err == nil && len(data) > 0 {
 		err = json.Unmarshal(data, &doc)
+	}
+	if doc.Bridge != settings.ID || doc.Removed == nil {
+		doc.Removed = map[string]time.Time{}
 	}
 	if doc.Bridge != settings.ID || doc.Counts == nil {
 		doc.Bridge, doc.Counts = settings.ID, map[string]map[string]int{}
@@ -68,6 +75,11 @@ func (b *Bridge) Registry() naming.Registry { return claimingRegistry{b} }
 type claimingRegistry struct{ *Bridge }
 
 func (r claimingRegistry) Do(ctx context.Context, key naming.Key, cmd naming.Command) (naming.Result, error) {
+	if d, ok := cmd.(naming.Deregister); ok && !d.Ephemeral && r.TakingOver(key) != "" {
+		if err := r.recordRemoval(ctx, key, instancePart(&naming.Instance{IP: d.IP, Port: d.Port})); err != nil {
+			return naming.Result{}, errdefs.Unavailable("record the deregistration for the bridge: %w", err)
+		}
+	}
 	register, ok := cmd.(naming.Register)
 	switch {
 	case !ok || register.Instance.Ephemeral:
@@ -104,8 +116,26 @@ func (b *Bridge) claim(ctx context.Context, key naming.Key, part string) error {
 			doc.Counts[key.String()] = map[string]int{}
 		}
 		doc.Counts[key.String()][part]++
+		delete(doc.Removed, importedName(key, part))
 		return true
 	})
+}
+
+// removalTTL is how long a deregistration here wins against the remote, whose frozen lists can be that late.
+const removalTTL = 5 * time.Minute
+
+// recordRemoval records a deregistration in a takeover. The application may have registered the instance on the
+// remote just before it moved, and the bridge must not copy that afterwards.
+func (b *Bridge) recordRemoval(ctx context.Context, key naming.Key, part string) error {
+	return b.updateClaims(ctx, key, func(doc *claimsDocument, settings Settings) bool {
+		maps.DeleteFunc(doc.Removed, func(instance string, _ time.Time) bool { return !doc.recentlyRemoved(instance) })
+		doc.Removed[importedName(key, part)] = time.Now()
+		return settings.MergePersistent
+	})
+}
+
+func (doc claimsDocument) recentlyRemoved(instance string) bool {
+	return time.Since(doc.Removed[instance]) < removalTTL
 }
 
 // updateClaims applies change to a service's shard, and stores that if change returns true.

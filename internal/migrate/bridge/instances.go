@@ -142,6 +142,7 @@ func (c *comparer) inspectService(ctx context.Context, s subject) (objects []*ob
 			remote:   remote[part],
 			marked:   remote[part] != nil && services.HasMark(remote[part].Metadata, c.mark),
 			claims:   doc.Counts[key.String()][part],
+			removed:  doc.recentlyRemoved(importedName(key, part)),
 		}
 		o := &object{
 			subject:  s,
@@ -169,6 +170,7 @@ type instanceWriter struct {
 	local, remote *naming.Instance // nil on a side that lacks the instance
 	marked        bool             // the remote instance is this bridge's copy
 	claims        int
+	removed       bool // see [Bridge.recordRemoval]
 }
 
 // classify records in o what the merge may do with the instance. By default it may do anything, and

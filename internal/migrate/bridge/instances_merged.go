@@ -36,13 +36,20 @@ func (w mergedWriter) track(e *entry) {
 	if w.remote != nil {
 		e.Claims = w.claims
 	}
+	if w.removed && w.local == nil && w.remote != nil { // with this base, the merge sees a local deletion
+		e.Base = merge.Base{Fields: instanceFields(w.remote)}
+	}
 }
 
 func (w mergedWriter) writeLocal(ctx context.Context, p merge.Plan) error {
 	if p.Action != merge.CreateLocal {
 		return w.instanceWriter.writeLocal(ctx, p)
 	}
-	if w.localInstances(w.key)[instancePart(w.remote)] != nil {
+	doc, _, err := readClaims(w.cfg.Documents, w.settings, w.key)
+	if err != nil {
+		return err
+	}
+	if part := instancePart(w.remote); w.localInstances(w.key)[part] != nil || doc.recentlyRemoved(importedName(w.key, part)) {
 		return errChanging
 	}
 	return w.do(ctx, naming.Register{Instance: withInstanceFields(w.remote, nil, nil)})
