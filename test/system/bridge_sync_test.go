@@ -551,5 +551,5 @@ func TestMigrationWithAuthentication(t *testing.T) {
 	s.run("bridge verify", 6, "user ann", "nactor "+advised)
 	s.run(advised, 0)
 	s.run("bridge verify", 0)
-	s.run("bridge stop", 0)
+	s.run("bridge stop --force", 0) // the ephemeral instance has not moved
 }
