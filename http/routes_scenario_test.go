@@ -65,6 +65,8 @@ func scenarioFiles(t *testing.T) []string {
 	return files
 }
 
+var randomBinding = regexp.MustCompile(`"binding":\{[^}]*\}`)
+
 // scenarioRunner replays one scenario.
 type scenarioRunner struct {
 	*rig
@@ -169,6 +171,7 @@ func (r *scenarioRunner) request(request string) {
 	if strings.Contains(path, "/oidc/") {
 		a.body = volatileOIDC.ReplaceAllString(a.body, "$1$2$3…")
 	}
+	a.body = randomBinding.ReplaceAllString(a.body, `"binding":{}`)
 	if body := strings.TrimSuffix(normalize(a.body), "\n"); body != "" {
 		r.out.WriteString(body + "\n")
 	}

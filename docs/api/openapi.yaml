@@ -4496,7 +4496,7 @@ paths:
       operationId: stopBridge
       tags: [core]
       summary: Stops the bridge.
-      description: Syncs everything one last time. Unless forced, it is rejected while configs or gray releases exist only on a reachable remote server. Mirrored instances are removed from both sides.
+      description: Syncs everything one last time. Unless forced, it is rejected while instances, configs or gray releases exist only on a reachable remote server. Mirrored instances are removed from both sides.
       parameters:
       - name: force
         in: query
@@ -4527,6 +4527,7 @@ paths:
                         stopped: {type: boolean}
                         problem: {type: string, description: Why the two sides could not be compared.}
                         report: {$ref: '#/components/schemas/BridgeReport'}
+                        unmoved: {$ref: '#/components/schemas/Previewed'}
                       required: [stopped]
                       additionalProperties: false
                 required: [code, message, data]
@@ -9320,6 +9321,7 @@ components:
         mergePersistent: {type: boolean, description: Syncs persistent instances like configs.}
         takeOver: {type: boolean, description: Keeps the values that the remote server lists as overrides when an application first registers here.}
         handOver: {type: boolean, description: Leaves the overrides of instances that move to the remote server to `nactor bridge hand-over`.}
+        force: {type: boolean, description: Starts the bridge although it overwrites configs whose content differs and has never been synced.}
         namespaces: {type: array, items: {type: string}, description: Limits the bridge to these; `*` is a wildcard.}
         groups: {type: array, items: {type: string}}
         services: {type: array, items: {type: string}}
@@ -9364,6 +9366,7 @@ components:
         configurationsHere: {$ref: '#/components/schemas/Previewed'}
         configurationsThere: {$ref: '#/components/schemas/Previewed'}
         configurationsReplaced: {$ref: '#/components/schemas/Previewed'}
+        configurationsUndecided: {$ref: '#/components/schemas/Previewed'}
         unsupported: {$ref: '#/components/schemas/Findings'}
       required: [version, servicesHere, servicesThere, configurationsHere, configurationsThere, configurationsReplaced]
       additionalProperties: false
@@ -9459,6 +9462,7 @@ components:
           properties:
             username: {type: string}
             password: {type: string, description: A bcrypt hash.}
+            binding: {type: object, description: The IDs in the user's tokens. Only an import stores them.}
             roles: {type: array, items: {type: string}}
         permission:
           type: object

@@ -25,6 +25,10 @@ func TestDNS(t *testing.T) {
 	if servers := strings.Join(got.ForwardServers, " "); got.Suffix != "svc.example" || servers != "127.0.0.2:53 localhost:54 [::1]:55 [::1]:53 [::1]:53" {
 		t.Errorf("got %+v", got)
 	}
+	spring := mustLoad(t, options("forwardEnabled=true", "forward-servers[0]=127.0.0.2", "forward-servers[1]=127.0.0.3", "forward-refresh-interval-seconds=60"))
+	if !spring.DNS.Forward || len(spring.DNS.ForwardServers) != 2 || len(spring.Warnings) > 0 {
+		t.Errorf("in Spring's other spellings: %+v, %q", spring.DNS, spring.Warnings)
+	}
 	if c := mustLoad(t, options("forward-enabled=true")); c.DNS.Forward || len(c.Warnings) != 1 {
 		t.Errorf("without upstream servers: %+v, %q", c.DNS, c.Warnings)
 	}

@@ -98,6 +98,8 @@ var guards = []guard{
 	{"nacos.member", "", ""},
 	{"nacos.core.address-server.", "", "the address server is retried for two minutes"},
 	{"address.server.", "", ""},
+	{"nacos.naming.dns.forward-refresh-interval-seconds", "*", ""}, // host names are resolved for each query
+	{"nacos.naming.dns.", "", ""},
 	{"nacos.istio.mcp.server.enabled", "false", ""},
 	{"nacos.k8s.sync.enabled", "false", ""},
 	{"nacos.ai.mcp.registry.enabled", "false", ""},

@@ -13,6 +13,7 @@ import (
 type Note struct {
 	Found, Advice string
 	Names         []string
+	AsInNacos     bool // Nacos does the same, so applications notice nothing
 }
 
 const modeSetting = "nacos.config.namespace.compatible.mode"
@@ -34,6 +35,8 @@ var doubtNotes = [...]Note{
 	hidden: {
 		Found:  "configs exist only under tenant_id '', and are hidden because of " + modeSetting + "=false",
 		Advice: "Nacos 3 does not serve them either; their rows are kept, so publish the content of any that you need",
+
+		AsInNacos: true,
 	},
 }
 

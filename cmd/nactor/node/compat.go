@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"nactor/internal/configs"
+	"nactor/internal/finding"
 	"nactor/internal/migrate/compat"
 	"nactor/internal/nodestate"
 	"nactor/internal/settings"
@@ -95,7 +96,11 @@ func (n *Node) unsupported() any {
 
 func rowFindings(notes []database.Note) (out []compat.Finding) {
 	for _, n := range notes {
-		out = append(out, compat.Rows(n.Found, n.Advice, n.Names))
+		f := compat.Rows(n.Found, n.Advice, n.Names)
+		if n.AsInNacos {
+			f.Level = finding.OK
+		}
+		out = append(out, f)
 	}
 	return out
 }

@@ -154,6 +154,7 @@ func (n *Node) openAccess() {
 		Events:        n.events,
 		Trusted:       a.Trusted,
 		TTL:           a.TokenTTL,
+		NacosTables:   n.cfg.Storage == settings.External,
 		Store:         n.data.accounts,
 		Secret:        access.SharedSecret(n.store),
 		ClusterKey:    n.key.TokenKey(),

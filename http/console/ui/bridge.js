@@ -48,6 +48,6 @@ function parse(key) {
 
 const stop = () => openDialog({
   title: t('Stop the bridge?'), danger: true, action: t('Stop bridge'),
-  text: t('Each server will list only its own instances. Applications that have not migrated can no longer be discovered from this server.'),
+  text: t('Each server will list only its own instances. The bridge keeps running while an instance or a configuration exists only on the remote server.'),
   run: () => send('DELETE', path),
 })

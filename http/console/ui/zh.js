@@ -421,7 +421,7 @@ export default {
   'Dismiss': '知道了',
   'does not exist': '不存在',
   'Double write': '双写',
-  'Each server will list only its own instances. Applications that have not migrated can no longer be discovered from this server.': '此后每台服务器只列出在其上注册的实例。尚未迁移的应用在这里将无法找到。',
+  'Each server will list only its own instances. The bridge keeps running while an instance or a configuration exists only on the remote server.': '此后每台服务器只列出在其上注册的实例。只要还有实例或配置只存在于另一台服务器，桥接就不会结束。',
   'Each service is a grain: an actor on one node that is passivated while idle. Each 2.x client has an actor too, and a cluster has one upgrade coordinator.': '每个服务是一个 grain，即某个节点上的 actor，空闲时会被钝化。每个 2.x 客户端也有一个 actor，集群还有一个升级协调器。',
   'Edit': '编辑',
   'Edit details': '编辑信息',
