@@ -134,24 +134,28 @@ const (
 	beatsUntilDeleted   = DefaultDeleteTimeout / DefaultBeatInterval
 )
 
-// BeatTimeout returns how long after its last beat the instance turns unhealthy.
-func (r *Rules) BeatTimeout(md Metadata) time.Duration {
-	timeout, interval := beatSetting(md, MetaBeatTimeout, DefaultBeatTimeout, minBeatTimeout), r.intervalOf(md)
-	if timeout > interval {
-		return timeout
+// Timeouts say how long after its last beat an instance turns unhealthy, and is removed.
+type Timeouts struct{ Unhealthy, Deleted time.Duration }
+
+// Timeouts reads both timeouts from an instance's metadata.
+func (r *Rules) Timeouts(md Metadata) Timeouts {
+	unhealthy := beatSetting(md, MetaBeatTimeout, DefaultBeatTimeout, minBeatTimeout)
+	t := Timeouts{unhealthy, beatSetting(md, MetaDeleteTimeout, DefaultDeleteTimeout, minBeatTimeout)}
+	interval := r.intervalOf(md)
+	if min(unhealthy, t.Deleted) <= interval {
+		t.Deleted = max(t.Deleted, unhealthy, beatsUntilDeleted*interval)
 	}
-	return beatsUntilUnhealthy * interval
+	if unhealthy <= interval {
+		t.Unhealthy = beatsUntilUnhealthy * interval
+	}
+	return t
 }
 
+// BeatTimeout returns how long after its last beat the instance turns unhealthy.
+func (r *Rules) BeatTimeout(md Metadata) time.Duration { return r.Timeouts(md).Unhealthy }
+
 // DeleteTimeout returns how long after its last beat the instance is removed.
-func (r *Rules) DeleteTimeout(md Metadata) time.Duration {
-	unhealthy := beatSetting(md, MetaBeatTimeout, DefaultBeatTimeout, minBeatTimeout)
-	deleted, interval := beatSetting(md, MetaDeleteTimeout, DefaultDeleteTimeout, minBeatTimeout), r.intervalOf(md)
-	if min(unhealthy, deleted) > interval {
-		return deleted
-	}
-	return max(deleted, unhealthy, beatsUntilDeleted*interval)
-}
+func (r *Rules) DeleteTimeout(md Metadata) time.Duration { return r.Timeouts(md).Deleted }
 
 // intervalOf returns the heartbeat interval that the server asks of an instance.
 func (r *Rules) intervalOf(md Metadata) time.Duration {

@@ -171,17 +171,17 @@ func (t *step) checkHealth(in *naming.Instance) healthAction {
 		last = last.Add(naming.BacklogGrace)
 		t.scheduleTick(now.Add(backlogRecheck))
 	}
-	elapsed := now.Since(last)
-	if rules.Expire && elapsed >= rules.DeleteTimeout(in.Metadata) {
+	elapsed, timeouts := now.Since(last), rules.Timeouts(in.Metadata)
+	if rules.Expire && elapsed >= timeouts.Deleted {
 		return evict
 	}
 	action := noChange
-	if in.Healthy && elapsed >= rules.BeatTimeout(in.Metadata) {
+	if in.Healthy && elapsed >= timeouts.Unhealthy {
 		action = markUnhealthy
 	} else if t.mayTurnLate(in) && t.reached(last.Add(t.lateAfter(in))) {
 		action = markLate
 	}
-	t.scheduleTimeouts(in, last, in.Healthy && action != markUnhealthy)
+	t.scheduleTimeouts(timeouts, last, in.Healthy && action != markUnhealthy)
 	return action
 }
 
@@ -207,10 +207,6 @@ func (t *step) skipsBeatCheck(in *naming.Instance) bool {
 // scheduleCheck schedules a tick for the next timeout of an instance whose last heartbeat was at
 // from.
 func (t *step) scheduleCheck(in *naming.Instance, from naming.Instant) {
-	t.scheduleTimeouts(in, from, in.Healthy)
-}
-
-func (t *step) scheduleTimeouts(in *naming.Instance, from naming.Instant, healthy bool) {
 	if !in.Ephemeral {
 		return
 	}
@@ -220,10 +216,14 @@ func (t *step) scheduleTimeouts(in *naming.Instance, from naming.Instant, health
 		}
 		return
 	}
+	t.scheduleTimeouts(t.env.Rules.Timeouts(in.Metadata), from, in.Healthy)
+}
+
+func (t *step) scheduleTimeouts(timeouts naming.Timeouts, from naming.Instant, healthy bool) {
 	if healthy {
-		t.scheduleTick(from.Add(t.env.Rules.BeatTimeout(in.Metadata)))
+		t.scheduleTick(from.Add(timeouts.Unhealthy))
 	}
 	if t.env.Rules.Expire {
-		t.scheduleTick(from.Add(t.env.Rules.DeleteTimeout(in.Metadata)))
+		t.scheduleTick(from.Add(timeouts.Deleted))
 	}
 }
