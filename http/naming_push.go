@@ -2,7 +2,6 @@ package http
 
 import (
 	"bytes"
-	"net"
 	"net/netip"
 	"slices"
 	"sync"
@@ -11,6 +10,7 @@ import (
 	"nactor/internal/admission"
 	"nactor/internal/naming"
 	"nactor/internal/sys/ipaddr"
+	"nactor/internal/sys/network"
 )
 
 // subscribe treats a list query with a UDP port as a subscription, if the client supports pushes.
@@ -74,11 +74,8 @@ func (h *hostAddrs) contains(a netip.Addr) bool {
 	defer h.mu.Unlock()
 	if now := time.Now(); h.at.IsZero() || now.Sub(h.at) > 30*time.Second {
 		h.at, h.addrs = now, nil
-		list, _ := net.InterfaceAddrs() // on error, none are allowed
-		for _, addr := range list {
-			if p, err := netip.ParsePrefix(addr.String()); err == nil {
-				h.addrs = append(h.addrs, p.Addr().Unmap())
-			}
+		for _, p := range network.Interfaces() {
+			h.addrs = append(h.addrs, p.Addr().Unmap())
 		}
 	}
 	return slices.Contains(h.addrs, a)

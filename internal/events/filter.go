@@ -123,7 +123,10 @@ func (m *matcher) mayRead(k Kind, r Resource) bool {
 }
 
 func (m *matcher) matchesIP(ip string) bool {
-	return ip == m.IP || m.PartOfIP && strings.Contains(ip, m.IP)
+	if m.PartOfIP {
+		return strings.Contains(ip, m.IP)
+	}
+	return ip == m.IP
 }
 
 // mentions reports whether the event names an IP address that matches.

@@ -177,7 +177,8 @@ func TestPushQueue(t *testing.T) {
 			}
 		}
 		for i, sub := range c.serviceQueue.tree.Items() {
-			if !sub.queuedFor.Equal(sub.dueAt()) || c.subs[sub.key] != sub || !sub.dirty && sub.pendingID == "" && sub.forceAt.IsZero() {
+			idle := !sub.dirty && sub.pendingID == "" && sub.forceAt.IsZero()
+			if !sub.queuedFor.Equal(sub.dueAt()) || c.subs[sub.key] != sub || idle {
 				t.Fatalf("index %d holds %+v", i, sub)
 			}
 		}

@@ -54,7 +54,8 @@ type withdrawal struct {
 
 // readWithdrawal returns what the history says about a config's withdrawal. e is its entry in the store.
 func (s *Service) readWithdrawal(k configs.Key, e *configs.Entry) (withdrawal, error) {
-	if s.cfg.SharedStore || e != nil && e.Main != nil {
+	exists := e != nil && e.Main != nil
+	if s.cfg.SharedStore || exists {
 		return withdrawal{}, nil
 	}
 	list, _, err := s.History(k, 0, 1)

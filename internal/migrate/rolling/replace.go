@@ -129,7 +129,8 @@ func (r *replacement) cleanUp(ctx context.Context) {
 	}
 	r.releaseConfigs(ctx)
 	java, err := r.Env.FindJava(r.Home)
-	gone := r.javaStopped || err == nil && java == nil // if it crashed, the new server has its place
+	crashed := err == nil && java == nil // then the new server has its place
+	gone := r.javaStopped || crashed
 	if pid, _, err := r.Env.RunningServer(r.Config.DataDir()); err == nil && pid != 0 && r.Launched() && !gone {
 		if err := r.StopNactor(ctx, pid); err != nil {
 			fmt.Fprintln(r.Out, err)

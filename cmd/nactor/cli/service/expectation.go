@@ -57,7 +57,8 @@ func (e expectation) addListed(instances []adminapi.HostInstance, beforeUndrain 
 	}
 	for _, in := range instances {
 		s := slotOf(in)
-		newPort := in.NewPort || in.KeptUntil == 0 && kept[s.service]
+		startedDuring := in.KeptUntil == 0 && kept[s.service]
+		newPort := in.NewPort || startedDuring
 		e.add(s, beforeUndrain && in.Drained && !newPort)
 	}
 }
@@ -83,7 +84,8 @@ func drainedLast(instances []adminapi.HostInstance, newestFirst []events.Event) 
 	return slices.DeleteFunc(slices.Clone(instances), func(in adminapi.HostInstance) bool {
 		s := slotOf(in)
 		startedDuring := drained[s.service] && !wentOffline[s] && in.KeptUntil == 0
-		return startedDuring || in.Absent && goneBefore[s]
+		stillGone := in.Absent && goneBefore[s]
+		return startedDuring || stillGone
 	})
 }
 
