@@ -79,8 +79,7 @@ func (r *request) configCount(namespace string) int {
 	case !r.caller.CanList(auth.ConfigResource(all)):
 		return 0
 	}
-	_, n := r.s.cfg.Configs.SearchPage(configs.Search{Namespace: namespace}, r.canReadResult, 1, 0)
-	return n
+	return len(r.findReadable(configs.Search{Namespace: namespace}))
 }
 
 func (r *request) showCapacity() error {

@@ -3,7 +3,6 @@ package http
 import (
 	"bytes"
 	"errors"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -257,12 +256,9 @@ func (r *request) grayOnlyConfigs(match func(configs.Key) bool) []configs.Key {
 	return slices.DeleteFunc(r.s.cfg.Configs.GrayOnly(), func(k configs.Key) bool { return !match(k) || !r.allowsConfig(auth.Read, k) })
 }
 
-func (r *request) canReadResult(f center.SearchResult) bool { return r.allowsConfig(auth.Read, f.Key) }
-
 // findReadable returns the configs that match q and that the caller may read.
 func (r *request) findReadable(q configs.Search) []center.SearchResult {
-	found, _ := r.s.cfg.Configs.SearchPage(q, r.canReadResult, 1, math.MaxInt)
-	return found
+	return slices.DeleteFunc(r.s.cfg.Configs.Search(q), func(f center.SearchResult) bool { return !r.allowsConfig(auth.Read, f.Key) })
 }
 
 // configSearch reads the search that the request describes. With blur, * in a name is a wildcard.
@@ -285,18 +281,13 @@ func (r *request) configPage(blur bool, alsoTypes []string, order func(a, b cent
 	if !r.emulates142() {
 		types = configs.SplitList(string(r.raw("types")))
 	}
-	var keep func(center.SearchResult) bool
-	if len(types)+len(alsoTypes) > 0 || !r.allowsConfig(auth.Read, keyPattern(q.Namespace, "", "")[0]) {
-		among := func(types []string, t string) bool { return len(types) == 0 || slices.Contains(types, t) }
-		keep = func(f center.SearchResult) bool {
-			return among(types, f.Type) && among(alsoTypes, f.Type) && r.canReadResult(f)
-		}
-	}
-	if text == "" && order == nil {
-		page, total = r.s.cfg.Configs.SearchPage(q, keep, no, size)
+	readsAll := r.allowsConfig(auth.Read, keyPattern(q.Namespace, "", "")[0])
+	if readsAll && len(types)+len(alsoTypes) == 0 && text == "" && order == nil {
+		page, total = r.s.cfg.Configs.SearchPage(q, no, size)
 		return page, total, nil
 	}
-	found, _ := r.s.cfg.Configs.SearchPage(q, keep, 1, math.MaxInt)
+	among := func(types []string, t string) bool { return len(types) == 0 || slices.Contains(types, t) }
+	found := slices.DeleteFunc(r.findReadable(q), func(f center.SearchResult) bool { return !among(types, f.Type) || !among(alsoTypes, f.Type) })
 	if text != "" {
 		found, err = r.filterByContent(found, text)
 	}

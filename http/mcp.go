@@ -60,7 +60,7 @@ func (r *request) mcpNamespaces() []string {
 		return nil
 	}
 	list := slices.DeleteFunc(r.s.cfg.Configs.Namespaces(), func(ns string) bool {
-		_, servers := r.s.cfg.Configs.SearchPage(configs.Search{Namespace: ns, Group: mcp.VersionsGroup}, nil, 1, 0)
+		_, servers := r.s.cfg.Configs.SearchPage(configs.Search{Namespace: ns, Group: mcp.VersionsGroup}, 1, 0)
 		return servers == 0 || !r.canListMCP(r.mcpSession(ns))
 	})
 	slices.Sort(list)

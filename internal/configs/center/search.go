@@ -91,8 +91,8 @@ func (x *index) narrow(q configs.Search) (_ span, exact bool) {
 	return span{tree, begin, end}, exact && q.AppName == "" && len(q.Tags) == 0
 }
 
-// matching yields the configs of the span that match q, and that keep accepts unless it is nil.
-func (s span) matching(q configs.Search, keep func(SearchResult) bool) iter.Seq[SearchResult] {
+// matching yields the configs of the span that match q.
+func (s span) matching(q configs.Search) iter.Seq[SearchResult] {
 	return func(yield func(SearchResult) bool) {
 		left := s.end - s.begin
 		if left == 0 {
@@ -101,8 +101,10 @@ func (s span) matching(q configs.Search, keep func(SearchResult) bool) iter.Seq[
 		first, _ := s.tree.GetAt(s.begin)
 		s.tree.Ascend(first, func(c *SearchResult) bool {
 			left--
-			matches := q.Matches(c.Key, c.Summary) && (keep == nil || keep(*c))
-			return (!matches || yield(*c)) && left > 0
+			if q.Matches(c.Key, c.Summary) && !yield(*c) {
+				return false
+			}
+			return left > 0
 		})
 	}
 }
@@ -112,22 +114,21 @@ func (s *Service) Search(q configs.Search) []SearchResult {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	candidates, _ := s.index.narrow(q)
-	return slices.Collect(candidates.matching(q, nil))
+	return slices.Collect(candidates.matching(q))
 }
 
-// SearchPage returns page no (from 1) of [Service.Search], and the total. keep, if not nil, is one more
-// filter, and must not call the service. The configs of a namespace or a group are not scanned unless
-// there is another filter.
-func (s *Service) SearchPage(q configs.Search, keep func(SearchResult) bool, no, size int) (page []SearchResult, total int) {
+// SearchPage returns page no (from 1) of [Service.Search], and the total. The configs of a namespace or
+// a group are not scanned unless there is another filter.
+func (s *Service) SearchPage(q configs.Search, no, size int) (page []SearchResult, total int) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	candidates, exact := s.index.narrow(q)
-	if !exact || keep != nil {
-		return naming.PageOf(candidates.matching(q, keep), no, size)
+	if !exact {
+		return naming.PageOf(candidates.matching(q), no, size)
 	}
 	total = candidates.end - candidates.begin
 	begin, end := naming.PageBounds(total, no, size)
-	return slices.Collect(span{candidates.tree, candidates.begin + begin, candidates.begin + end}.matching(q, nil)), total
+	return slices.Collect(span{candidates.tree, candidates.begin + begin, candidates.begin + end}.matching(q)), total
 }
 
 // ChangedSince returns the current revision, and the keys that may have changed since an earlier one.

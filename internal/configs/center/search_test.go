@@ -55,7 +55,7 @@ func TestSearchEqualsScan(t *testing.T) {
 		}
 		no, size := 1+random.IntN(3), random.IntN(5)
 		want, wantTotal := naming.PageOf(slices.Values(matching), no, size)
-		if got, total := s.SearchPage(q, nil, no, size); total != wantTotal || !slices.Equal(got, want) {
+		if got, total := s.SearchPage(q, no, size); total != wantTotal || !slices.Equal(got, want) {
 			t.Fatalf("page %d of %+v: got %v of %d, want %v of %d", no, q, got, total, want, wantTotal)
 		}
 		got, err := s.Deleted(q.Namespace)
