@@ -24,16 +24,20 @@ func (z *zone) resolve(name string) (_ *service, exists bool) {
 		return found, exists
 	}
 	label, hasUnderscore := strings.CutPrefix(before, "_")
-	if hasUnderscore && !strings.Contains(label, ".") {
-		if found, _ := z.lookup(after); found != nil { // _ANY._tcp.SERVICE[.GROUP]
-			return found, true
+	found, isParent := z.lookup(strings.Trim(label+"."+after, "."))
+	if !hasUnderscore {
+		return nil, exists || isParent
+	}
+	if found != nil {
+		spansProtocol := after != "" && len(found.key.Name) != len(label) // as _a._tcp.b does for the service a.b
+		if !spansProtocol {
+			return found, true // _SERVICE._tcp[.GROUP]
 		}
 	}
-	found, isParent := z.lookup(strings.Trim(label+"."+after, "."))
-	if hasUnderscore && found != nil { // _SERVICE._tcp[.GROUP]
-		return found, true
+	if found, _ := z.lookup(after); found != nil && !strings.Contains(label, ".") {
+		return found, true // _ANY._tcp.SERVICE[.GROUP]
 	}
-	return nil, exists || (isParent && !hasUnderscore)
+	return nil, exists
 }
 
 // cutProtocol cuts a name around its first label _tcp.

@@ -19,6 +19,7 @@ func TestNames(t *testing.T) {
 	r := newRig()
 	services := []string{
 		"orders", "SHOP@@orders", "com.example.Cart", "eu.west@@pay", "Twin", "twin", "orders.SHOP", "orders.shop", "my 订单", "_x._tcp.twin",
+		"EU@@cart", "eu", "http.eu", "http.gone",
 	}
 	serviceAt := map[string]string{}
 	for i, service := range services {
@@ -49,6 +50,9 @@ func TestNames(t *testing.T) {
 		"_orders._tcp.SHOP.nacos.":       "SHOP@@orders",
 		"_com.example.cart._tcp.nacos.":  "com.example.Cart",
 		"_x._tcp.twin.nacos.":            "_x._tcp.twin",
+		"_cart._tcp.eu.nacos.":           "EU@@cart",
+		"_http._tcp.eu.nacos.":           "eu",
+		"_http._tcp.gone.nacos.":         noName,
 		"_http._tcp.unknown.nacos.":      noName,
 		"_unknown._tcp.nacos.":           noName,
 		"_unknown._tcp.shop.nacos.":      noName,
