@@ -21,8 +21,8 @@ type Registry interface {
 	TakeNameChanges(namespace string) (keys []naming.Key, complete bool)
 }
 
-// index finds the services of a namespace by their names in lower case. Queries bring it up to date,
-// so registrations do not pay for it.
+// index finds the services of a namespace by their names in lower case. Queries and
+// [Server.Refresh] bring it up to date, so registrations do not wait for it.
 type index struct {
 	registry  Registry
 	namespace string

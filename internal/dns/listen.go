@@ -84,7 +84,7 @@ func (s *Server) serveUDP(ctx context.Context, conn *net.UDPConn) {
 	var forwards errgroup.Group
 	forwards.SetLimit(maxWaiting)
 	defer forwards.Wait()
-	cpu := &share{admission: s.cfg.Admission}
+	cpu := &share{admission: s.admission}
 	in, out := make([]byte, maxQuery), make([]byte, 2*maxDatagram) // packing needs the uncompressed size
 	for {
 		n, session, err := dns.ReadFromSessionUDP(conn, in)
@@ -119,7 +119,7 @@ func (s *Server) serveTCP(ctx context.Context, ln net.Listener) {
 	var connections errgroup.Group
 	connections.SetLimit(maxConnections)
 	defer connections.Wait()
-	cpu := &share{admission: s.cfg.Admission}
+	cpu := &share{admission: s.admission}
 	for {
 		conn, err := ln.Accept()
 		if errors.Is(err, net.ErrClosed) {

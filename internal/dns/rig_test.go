@@ -23,19 +23,22 @@ var loopback = netip.MustParseAddr("127.0.0.1")
 // rig is a server with a real replica.
 type rig struct {
 	*Server
-	views *replica.Views
+	views    *replica.Views
+	notReady bool
 }
 
 func newRig(changes ...func(*Config)) *rig {
 	views := replica.New(func() naming.Instant { return 1 }, nil)
 	c := Config{
 		DNS:    settings.DNS{Suffix: "Nacos", Namespace: naming.DefaultNamespace, DefaultGroup: naming.DefaultGroup, TTL: 5 * time.Second},
-		Logger: slog.New(slog.DiscardHandler), Registry: views, Ready: func() bool { return true },
+		Logger: slog.New(slog.DiscardHandler),
 	}
 	for _, change := range changes {
 		change(&c)
 	}
-	return &rig{New(c), views}
+	r := &rig{Server: New(c), views: views}
+	r.Attach(Node{Registry: views, Ready: func() bool { return !r.notReady }})
+	return r
 }
 
 // keyOf parses [group@@]name.

@@ -27,7 +27,11 @@ const (
 // Config configures a [Server].
 type Config struct {
 	settings.DNS
-	Logger    *slog.Logger
+	Logger *slog.Logger
+}
+
+// Node has the parts that a node builds while its [Server] is already running.
+type Node struct {
 	Registry  Registry
 	Ready     func() bool // whether Registry is current
 	Admission *admission.Controller
@@ -36,6 +40,7 @@ type Config struct {
 // Server answers DNS queries.
 type Server struct {
 	cfg       Config
+	node      atomic.Pointer[Node]
 	zone      zone
 	forwarder *forwarder // nil unless forwarding is on
 	logLimit  logging.Limiter
@@ -44,18 +49,33 @@ type Server struct {
 	truncated, forwarded atomic.Uint64
 }
 
-// New returns a server. A registry can have only one.
+// New returns a server. Until [Server.Attach], it only forwards, and returns SERVFAIL for its zone.
 func New(c Config) *Server {
 	s := &Server{cfg: c, zone: zone{
 		origin: lower(dns.Fqdn(c.Suffix)), ttl: uint32(c.TTL / time.Second),
 		defaultGroup: c.DefaultGroup, lowerGroup: lower(c.DefaultGroup),
-		index: index{registry: c.Registry, namespace: c.Namespace},
+		index: index{namespace: c.Namespace},
 	}}
+	s.node.Store(&Node{Ready: func() bool { return false }})
 	if c.Forward {
 		s.forwarder = newForwarder(c.ForwardServers, c.ForwardTimeout, c.Logger)
 	}
 	return s
 }
+
+// Attach indexes a node's services, and begins to answer for them. Call it once. A registry can have
+// only one server.
+func (s *Server) Attach(n Node) {
+	s.zone.index.registry = n.Registry
+	s.Refresh()
+	s.node.Store(&n)
+}
+
+// Refresh indexes the services that have come or gone since [Server.Attach]. Queries do that too, so
+// regular calls only spare them a backlog.
+func (s *Server) Refresh() { s.zone.index.update() }
+
+func (s *Server) admission() *admission.Controller { return s.node.Load().Admission }
 
 // Stats are a server's counters.
 type Stats struct {
@@ -149,7 +169,7 @@ func (s *Server) respond(ctx context.Context, q *query, buf []byte) []byte {
 	case q.forward:
 		s.forwarded.Add(1)
 		s.forwarder.answer(ctx, q, resp)
-	case !s.cfg.Ready(): // NXDOMAIN would be cached, and resolvers would not try another node
+	case !s.node.Load().Ready(): // NXDOMAIN would be cached, and resolvers would not try another node
 		resp.Rcode = dns.RcodeServerFailure
 	default:
 		s.zone.answer(resp, q.name, q.maxResponse())

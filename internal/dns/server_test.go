@@ -115,10 +115,7 @@ func TestLargeServices(t *testing.T) {
 }
 
 func TestRejections(t *testing.T) {
-	ready := true
-	r := newRig(func(c *Config) {
-		c.Ready, c.AllowedNetworks = func() bool { return ready }, []netip.Prefix{netip.MustParsePrefix("203.0.113.0/28")}
-	})
+	r := newRig(func(c *Config) { c.AllowedNetworks = []netip.Prefix{netip.MustParsePrefix("203.0.113.0/28")} })
 	r.registerMany("orders", 1)
 	for i, c := range []struct {
 		change     func(*dns.Msg)
@@ -144,7 +141,7 @@ func TestRejections(t *testing.T) {
 			t.Errorf("case %d: got %s, want %s", i, got, c.want)
 		}
 	}
-	ready = false
+	r.notReady = true
 	for _, name := range []string{"orders.nacos.", "unknown.nacos."} {
 		if got := r.ask(t, name, dns.TypeA); got != "SERVFAIL" {
 			t.Errorf("%s on a node that is not ready: %s", name, got)
@@ -158,12 +155,13 @@ func TestRejections(t *testing.T) {
 func TestFloodGetsItsShare(t *testing.T) {
 	for yield, want := range map[time.Duration]float64{0: 0.5, 50 * time.Millisecond: 0.125} {
 		synctest.Test(t, func(t *testing.T) {
-			cpu := share{admission: admission.New(admission.Options{Yield: func() { time.Sleep(yield) }})}
+			controller := admission.New(admission.Options{Yield: func() { time.Sleep(yield) }})
+			cpu := share{admission: func() *admission.Controller { return controller }}
 			ctx, stop := context.WithCancel(t.Context())
 			var running sync.WaitGroup
 			defer running.Wait()
 			defer stop()
-			running.Go(func() { _ = cpu.admission.Run(ctx) })
+			running.Go(func() { _ = controller.Run(ctx) })
 			time.Sleep(time.Second)
 			const queries, cost = 20_000, 100 * time.Microsecond
 			start := time.Now()

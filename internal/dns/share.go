@@ -22,7 +22,7 @@ const (
 // share limits the CPU time of the queries of one protocol. They do not join the queue of package
 // admission: a flood would keep that queue full, and then heartbeats must wait in it too.
 type share struct {
-	admission *admission.Controller
+	admission func() *admission.Controller
 
 	mu        sync.Mutex
 	paidUntil time.Time
@@ -41,7 +41,7 @@ func (s *share) run(ctx context.Context, respond func() []byte) []byte {
 	took := time.Since(start)
 
 	factor := time.Duration(overloadShare)
-	if seat, free := s.admission.TryEnter(admission.Read, nil); free {
+	if seat, free := s.admission().TryEnter(admission.Read, nil); free {
 		seat.Leave()
 		factor = usualShare
 	}

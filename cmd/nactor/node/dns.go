@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"syscall"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -13,36 +14,40 @@ import (
 	"nactor/internal/sys/socket"
 )
 
-func (n *Node) openDNSPort(context.Context) (err error) {
+// serveDNS starts the DNS server. It starts first, because a start can take long, and may need the
+// names that it forwards. It closes its port as soon as the node begins to stop, so that resolvers move
+// on to another node.
+func (n *Node) serveDNS(context.Context) (err error) {
 	c := n.cfg.DNS
 	if !c.Enabled {
 		return nil
 	}
 	n.ports.dns, err = dns.Listen(c.BindAddress, c.Port)
 	switch {
-	case err == nil:
-		n.ports.dns.TCP = &socket.ClientListener{Listener: n.ports.dns.TCP, Logger: n.logs.Main}
-		return nil
 	case errno.Is(err, syscall.EADDRINUSE), errno.Is(err, syscall.EACCES):
 		return n.listenError("DNS", settings.KeyDNSPort, c.Port, err)
+	case err != nil:
+		return fmt.Errorf("listen for DNS: %w; set %s to an address of this machine", err, settings.KeyDNSAddress)
 	}
-	return fmt.Errorf("listen for DNS: %w; set %s to an address of this machine", err, settings.KeyDNSAddress)
-}
-
-// serveDNS starts the DNS server. It closes its port as soon as the node begins to stop, so that
-// resolvers move on to another node.
-func (n *Node) serveDNS(context.Context) error {
-	if n.ports.dns == nil {
-		return nil
-	}
-	n.dns = dns.New(dns.Config{
-		DNS: n.cfg.DNS, Logger: n.logs.Main, Registry: n.views, Admission: n.admission,
-		Ready: func() bool { return n.state.Status().ServesDiscovery() && !n.views.Stale() },
-	})
+	n.ports.dns.TCP = &socket.ClientListener{Listener: n.ports.dns.TCP, Logger: n.logs.Main}
+	n.dns = dns.New(dns.Config{DNS: c, Logger: n.logs.Main})
 	n.background(func(ctx context.Context) { n.dns.Serve(ctx, n.ports.dns) })
 	text := fmt.Sprintf("DNS: %s, for the services of namespace %s under .%s", n.ports.dns.TCP.Addr(), n.cfg.DNS.Namespace, n.cfg.DNS.Suffix)
 	n.logs.Main.Info(text)
 	n.opts.Print(text)
+	return nil
+}
+
+// attachDNS lets the DNS server answer for the services.
+func (n *Node) attachDNS(context.Context) error {
+	if n.dns == nil {
+		return nil
+	}
+	n.dns.Attach(dns.Node{
+		Registry: n.views, Admission: n.admission,
+		Ready: func() bool { return n.state.Status().ServesDiscovery() && !n.views.Stale() },
+	})
+	n.background(every(time.Second, n.dns.Refresh))
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/miekg/dns"
 
@@ -69,19 +70,29 @@ func TestFreePortsAreAPair(t *testing.T) {
 
 func TestDNSFollowsReadiness(t *testing.T) {
 	const on = "nacos.naming.dns.enabled=true"
-	n, err := Start(t.Context(), Options{Config: onFreePorts(t, on, settings.KeyDNSPort+"=0"), Logs: logging.Discard()})
+	var address string
+	expect := func(when string, want int) {
+		t.Helper()
+		client := dns.Client{Timeout: 20 * time.Second}
+		if resp, _, err := client.Exchange(new(dns.Msg).SetQuestion("unknown.nacos.", dns.TypeA), address); err != nil || resp.Rcode != want {
+			t.Errorf("%s: %v\n%v", when, err, resp)
+		}
+	}
+	n, err := Start(t.Context(), Options{Config: onFreePorts(t, on, settings.KeyDNSPort+"=0"), Logs: logging.Discard(), Print: func(text string) {
+		if rest, ok := strings.CutPrefix(text, "DNS: "); ok {
+			address, _, _ = strings.Cut(rest, ",")
+			expect("before the store is open", dns.RcodeServerFailure)
+		}
+	}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer n.Stop(t.Context())
-	address := n.ports.dns.TCP.Addr().String()
 	for state, want := range map[nodestate.State]int{
 		nodestate.Up: dns.RcodeNameError, nodestate.Starting: dns.RcodeServerFailure, nodestate.WriteOnly: dns.RcodeServerFailure,
 	} {
 		n.state.Set(nodestate.Status{State: state})
-		if resp, err := dns.Exchange(new(dns.Msg).SetQuestion("unknown.nacos.", dns.TypeA), address); err != nil || resp.Rcode != want {
-			t.Errorf("%s: %v\n%v", state, err, resp)
-		}
+		expect(string(state), want)
 	}
 
 	_, port, _ := net.SplitHostPort(address)

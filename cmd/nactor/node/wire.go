@@ -113,7 +113,7 @@ type store interface {
 func (n *Node) start(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{
 		n.openPorts, // first: the cheapest way to detect another running server
-		n.openDNSPort,
+		n.serveDNS,
 		n.checkHome,
 		n.findMembers,
 		n.openStore,
@@ -131,7 +131,7 @@ func (n *Node) start(ctx context.Context) error {
 		n.trackOutages,
 		n.startWebhooks,
 		n.startRollouts,
-		n.serveDNS,
+		n.attachDNS,
 		n.serveGRPC,
 		n.serveHTTP,
 		n.checkContents,
