@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/miekg/dns"
@@ -19,11 +20,14 @@ import (
 // maxConnections, so that a server that is down does not hold up the names of services.
 const maxForwards = 256
 
+var errServerFailure = errors.New("it has returned SERVFAIL")
+
 // forwarder passes queries on to upstream servers. It has no cache.
 type forwarder struct {
 	servers  []string
 	timeout  time.Duration // for one server; as in Nacos, all together get twice as long
 	inFlight *semaphore.Weighted
+	rejected atomic.Uint64 // counts the queries beyond maxForwards
 	logger   *slog.Logger
 	logLimit logging.Limiter
 }
@@ -36,11 +40,13 @@ func newForwarder(servers []string, timeout time.Duration, logger *slog.Logger) 
 func (f *forwarder) answer(ctx context.Context, q *query, resp *dns.Msg) {
 	resp.Rcode = dns.RcodeServerFailure
 	if !f.inFlight.TryAcquire(1) {
+		f.rejected.Add(1)
 		return
 	}
 	defer f.inFlight.Release(1)
 	ctx, cancel := context.WithTimeout(ctx, 2*f.timeout)
 	defer cancel()
+	rejectedBefore := f.rejected.Load()
 	for _, server := range f.servers {
 		got, err := f.exchange(ctx, q, server)
 		if err == nil {
@@ -50,6 +56,11 @@ func (f *forwarder) answer(ctx context.Context, q *query, resp *dns.Msg) {
 		}
 		if f.logLimit.Allow(time.Now(), time.Minute) {
 			f.logger.Warn("an upstream DNS server has failed", "server", server, "err", err)
+		}
+		// A server that forwards back to this node fails once the loop has reached maxForwards. If each
+		// query in the loop then tried the next server, the loop would never end.
+		if errors.Is(err, errServerFailure) && f.rejected.Load() != rejectedBefore {
+			return
 		}
 	}
 }
@@ -83,6 +94,8 @@ func (f *forwarder) exchange(ctx context.Context, q *query, server string) (*dns
 	switch {
 	case err != nil:
 		return nil, err
+	case got.Rcode == dns.RcodeServerFailure:
+		return nil, errServerFailure
 	case got.Rcode != dns.RcodeSuccess && got.Rcode != dns.RcodeNameError:
 		return nil, fmt.Errorf("it has returned %s", dns.RcodeToString[got.Rcode])
 	case len(got.Question) != 1 || lower(got.Question[0].Name) != lower(asked.Name):

@@ -3,6 +3,7 @@ package dns
 import (
 	"net"
 	"net/netip"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -101,5 +102,21 @@ func TestSilentUpstream(t *testing.T) {
 		if got := brief(send(t, "udp", address, question(name, dns.TypeA))); got != want {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
+	}
+}
+
+func TestForwardingLoopEnds(t *testing.T) {
+	r := forwardingRig(time.Minute)
+	p, err := Listen("127.0.0.1", 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	self := p.TCP.Addr().String()
+	r.forwarder.servers = []string{self, self}
+	var wg sync.WaitGroup
+	wg.Go(func() { r.Serve(t.Context(), p) })
+	t.Cleanup(wg.Wait)
+	if got := brief(send(t, "udp", self, question("www.test.", dns.TypeA))); got != "SERVFAIL" || r.Stats().Forwarded != maxForwards+1 {
+		t.Errorf("got %s after %d queries", got, r.Stats().Forwarded)
 	}
 }
