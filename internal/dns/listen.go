@@ -85,7 +85,7 @@ func (s *Server) serveUDP(ctx context.Context, conn *net.UDPConn) {
 	forwards.SetLimit(maxWaiting)
 	defer forwards.Wait()
 	cpu := &share{admission: s.admission}
-	in, out := make([]byte, maxQuery), make([]byte, 2*maxDatagram) // packing needs the uncompressed size
+	in, out := make([]byte, maxQuery), &response{packed: make([]byte, 2*maxDatagram)} // packing needs the uncompressed size
 	for {
 		n, session, err := dns.ReadFromSessionUDP(conn, in)
 		if errors.Is(err, net.ErrClosed) {
@@ -94,7 +94,7 @@ func (s *Server) serveUDP(ctx context.Context, conn *net.UDPConn) {
 		if err != nil { // on Windows, a datagram that is too large
 			continue
 		}
-		reply := func(q *query, buf []byte) []byte {
+		reply := func(q *query, buf *response) []byte {
 			resp := s.respond(ctx, q, buf)
 			_, _ = dns.WriteToSessionUDP(conn, resp, session) // the client retries
 			return resp
@@ -104,7 +104,7 @@ func (s *Server) serveUDP(ctx context.Context, conn *net.UDPConn) {
 			case q == nil:
 			case q.forward:
 				forwards.Go(func() error {
-					reply(q, nil)
+					reply(q, new(response))
 					return nil
 				})
 			default:
@@ -151,9 +151,9 @@ func (s *Server) serveConn(ctx context.Context, conn net.Conn, cpu *share) {
 		switch q := s.parse(in[:n], from, true); {
 		case q == nil:
 		case q.forward:
-			resp = s.respond(ctx, q, nil)
+			resp = s.respond(ctx, q, new(response))
 		default:
-			resp = cpu.run(ctx, func() []byte { return s.respond(ctx, q, nil) })
+			resp = cpu.run(ctx, func() []byte { return s.respond(ctx, q, new(response)) })
 		}
 		if resp == nil {
 			return

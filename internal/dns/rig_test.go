@@ -25,6 +25,7 @@ type rig struct {
 	*Server
 	views    *replica.Views
 	notReady bool
+	response response // reused, as for UDP
 }
 
 func newRig(changes ...func(*Config)) *rig {
@@ -82,7 +83,7 @@ func (r *rig) exchange(t rapid.TB, m *dns.Msg, from netip.Addr, overTCP bool) *d
 		t.Fatal(err)
 	}
 	q, resp := r.parse(packed, from, overTCP), new(dns.Msg)
-	packed = r.respond(context.Background(), q, nil)
+	packed = r.respond(context.Background(), q, &r.response)
 	if err := resp.Unpack(packed); err != nil || len(packed) > q.maxResponse() || resp.Id != m.Id {
 		t.Fatalf("a response of %d bytes: %v\n%v", len(packed), err, resp)
 	}

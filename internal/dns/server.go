@@ -158,17 +158,17 @@ func (q *query) maxResponse() int {
 	return dns.MinMsgSize
 }
 
-// respond returns the response to a query. It uses buf, if that is large enough. It blocks only if
-// the query is forwarded.
-func (s *Server) respond(ctx context.Context, q *query, buf []byte) []byte {
-	resp := new(dns.Msg).SetReply(&q.Msg)
+// respond returns the response to a query. It builds it in resp, whose next use overwrites it. It
+// blocks only if the query is forwarded.
+func (s *Server) respond(ctx context.Context, q *query, resp *response) []byte {
+	resp.reset(&q.Msg)
 	resp.RecursionAvailable = s.forwarder != nil && q.rcode == 0
 	switch {
 	case q.rcode != 0:
 		resp.Rcode = q.rcode
 	case q.forward:
 		s.forwarded.Add(1)
-		s.forwarder.answer(ctx, q, resp)
+		s.forwarder.answer(ctx, q, &resp.Msg)
 	case !s.node.Load().Ready(): // NXDOMAIN would be cached, and resolvers would not try another node
 		resp.Rcode = dns.RcodeServerFailure
 	default:
@@ -177,13 +177,14 @@ func (s *Server) respond(ctx context.Context, q *query, buf []byte) []byte {
 	if opt := q.IsEdns0(); opt != nil {
 		resp.SetEdns0(maxQuery, opt.Do())
 	}
-	fit(resp, q)
-	packed, err := resp.PackBuffer(buf)
+	fit(&resp.Msg, q)
+	packed, err := resp.PackBuffer(resp.packed)
 	if err != nil { // an upstream server has sent a record that can be read, but not written
-		resp = new(dns.Msg).SetRcode(&q.Msg, dns.RcodeServerFailure)
-		packed, _ = resp.PackBuffer(buf)
+		resp.reset(&q.Msg)
+		resp.Rcode = dns.RcodeServerFailure
+		packed, _ = resp.PackBuffer(resp.packed)
 	}
-	s.count(resp)
+	s.count(&resp.Msg)
 	return packed
 }
 

@@ -114,6 +114,19 @@ func TestLargeServices(t *testing.T) {
 	}
 }
 
+func TestRecordsLeaveNoGarbage(t *testing.T) {
+	r := newRig()
+	r.response.packed = make([]byte, maxDatagram)
+	allocations := func(instances int) float64 {
+		r.registerMany("orders", instances)
+		packed, _ := question("orders.nacos.", dns.TypeA).Pack()
+		return testing.AllocsPerRun(100, func() { r.respond(t.Context(), r.parse(packed, loopback, false), &r.response) })
+	}
+	if one, ten := allocations(1), allocations(10); ten > one {
+		t.Errorf("a query allocates %v times for one instance, and %v times for ten", one, ten)
+	}
+}
+
 func TestRejections(t *testing.T) {
 	r := newRig(func(c *Config) { c.AllowedNetworks = []netip.Prefix{netip.MustParsePrefix("203.0.113.0/28")} })
 	r.registerMany("orders", 1)
@@ -236,7 +249,7 @@ func FuzzRespond(f *testing.F) {
 		if q == nil {
 			return
 		}
-		packed, resp := r.respond(t.Context(), q, nil), new(dns.Msg)
+		packed, resp := r.respond(t.Context(), q, &r.response), new(dns.Msg)
 		err := resp.Unpack(packed)
 		if err != nil || len(packed) > q.maxResponse() || resp.Id != q.Id || !resp.Response || resp.Rcode == dns.RcodeServerFailure {
 			t.Fatalf("a response of %d bytes: %v\n%v", len(packed), err, resp)

@@ -21,7 +21,7 @@ const (
 )
 
 // answer fills in the response for a name in the zone. It adds all records, or more than fit into size bytes.
-func (z *zone) answer(resp *dns.Msg, name string, size int) {
+func (z *zone) answer(resp *response, name string, size int) {
 	resp.Authoritative = true
 	q, limit := resp.Question[0], size/sizeOfA+1
 	r, exists := z.records(name)
@@ -32,9 +32,9 @@ func (z *zone) answer(resp *dns.Msg, name string, size int) {
 		resp.Answer = []dns.RR{z.soa()}
 	case r == nil:
 	case q.Qtype == dns.TypeA, q.Qtype == dns.TypeANY && len(r.v4) > 0:
-		resp.Answer = z.addresses(q.Name, r.v4, limit)
+		z.addAddresses(resp, r.v4, limit)
 	case q.Qtype == dns.TypeAAAA, q.Qtype == dns.TypeANY: // one type suffices for ANY (RFC 8482)
-		resp.Answer = z.addresses(q.Name, r.v6, limit)
+		z.addAddresses(resp, r.v6, limit)
 	case q.Qtype == dns.TypeSRV:
 		z.addTargets(resp, r.targets, size)
 	}
@@ -62,34 +62,32 @@ func (z *zone) records(name string) (_ *records, exists bool) {
 }
 
 // addTargets adds SRV records, and the addresses of their targets if there may be room.
-func (z *zone) addTargets(resp *dns.Msg, all []target, size int) {
+func (z *zone) addTargets(resp *response, all []target, size int) {
 	for t := range sample(all, len(all)) {
 		header := z.header(resp.Question[0].Name, dns.TypeSRV)
-		resp.Answer = append(resp.Answer, &dns.SRV{Hdr: header, Weight: t.weight, Port: t.port, Target: t.host})
+		resp.Answer = append(resp.Answer, place(&resp.srv, dns.SRV{Hdr: header, Weight: t.weight, Port: t.port, Target: t.host}))
 		size -= sizeOfSRV + len(t.host)
 		if size < 0 {
 			resp.Extra = nil
 			return
 		}
 		if t.ip != nil {
-			resp.Extra = append(resp.Extra, z.address(t.host, t.ip))
+			resp.Extra = append(resp.Extra, z.address(resp, t.host, t.ip))
 		}
 	}
 }
 
-func (z *zone) addresses(name string, all []net.IP, limit int) []dns.RR {
-	out := make([]dns.RR, 0, min(len(all), limit))
+func (z *zone) addAddresses(resp *response, all []net.IP, limit int) {
 	for ip := range sample(all, limit) {
-		out = append(out, z.address(name, ip))
+		resp.Answer = append(resp.Answer, z.address(resp, resp.Question[0].Name, ip))
 	}
-	return out
 }
 
-func (z *zone) address(name string, ip net.IP) dns.RR {
+func (z *zone) address(resp *response, name string, ip net.IP) dns.RR {
 	if len(ip) == net.IPv4len {
-		return &dns.A{Hdr: z.header(name, dns.TypeA), A: ip}
+		return place(&resp.a, dns.A{Hdr: z.header(name, dns.TypeA), A: ip})
 	}
-	return &dns.AAAA{Hdr: z.header(name, dns.TypeAAAA), AAAA: ip}
+	return place(&resp.aaaa, dns.AAAA{Hdr: z.header(name, dns.TypeAAAA), AAAA: ip})
 }
 
 // soa tells resolvers how long to cache a negative answer. The zone has no secondaries, so the other
