@@ -48,6 +48,9 @@ func TestRegisterAndDeregister(t *testing.T) {
 
 	request("PUT", "health?ip=127.0.0.2&port=80&healthy=false", "ok")
 	run("instance register db 127.0.0.2:80 --weight 3 --json", 0, `"healthy":false`, `"weight":3`)
+	run("instance register db 127.0.0.2:80 --check none --json", 0, `"healthy":false`)
+	run("instance register db 127.0.0.2:80 --check tcp --force --json", 0, `"healthy":false`)
+	run("instance register db 127.0.0.2:80 --check none --force --json", 0, `"healthy":true`)
 	request("PATCH", "instance?ip=127.0.0.2&port=80&weight=7&ephemeral=false", "ok")
 	run("instance register db 127.0.0.2:80 --weight 4", 0, "override takes precedence")
 

@@ -79,7 +79,7 @@ func (r *register) run(cmd *cobra.Command, args []string) error {
 	if err := r.Client().Register(ctx, key, in); err != nil {
 		return err
 	}
-	if err := r.setCheck(ctx, key); err != nil { // only a service that exists has clusters
+	if err := r.setCheck(ctx, key, in); err != nil { // only a service that exists has clusters
 		return fmt.Errorf("the instance is registered, but its health check is not set: %w", err)
 	}
 	list, _, err = r.Client().InstancesWithOverrides(ctx, key.Namespace, key.Grouped())
@@ -133,12 +133,19 @@ func (r *register) checkOthers(ctx context.Context, key naming.Key, others []adm
 	return err
 }
 
-func (r *register) setCheck(ctx context.Context, key naming.Key) error {
+func (r *register) setCheck(ctx context.Context, key naming.Key, in *naming.Instance) error {
 	changed, err := r.changedCluster(ctx, key)
 	if changed == nil {
 		return err
 	}
-	return r.Client().SetServiceCluster(ctx, key, *changed)
+	if err := r.Client().SetServiceCluster(ctx, key, *changed); err != nil {
+		return err
+	}
+	if r.check.kind != "NONE" || in.Healthy {
+		return nil
+	}
+	in.Healthy = true // the old check has failed, and no check would ever undo that
+	return r.Client().Register(ctx, key, in)
 }
 
 // changedCluster returns the cluster with the check of the flags, or nil if they change nothing.
