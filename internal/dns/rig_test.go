@@ -23,19 +23,23 @@ var loopback = netip.MustParseAddr("127.0.0.1")
 // rig is a server with a real replica.
 type rig struct {
 	*Server
-	views *replica.Views
+	views    *replica.Views
+	notReady bool
+	response response // reused, as for UDP
 }
 
 func newRig(changes ...func(*Config)) *rig {
 	views := replica.New(func() naming.Instant { return 1 }, nil)
 	c := Config{
 		DNS:    settings.DNS{Suffix: "Nacos", Namespace: naming.DefaultNamespace, DefaultGroup: naming.DefaultGroup, TTL: 5 * time.Second},
-		Logger: slog.New(slog.DiscardHandler), Registry: views, Ready: func() bool { return true },
+		Logger: slog.New(slog.DiscardHandler),
 	}
 	for _, change := range changes {
 		change(&c)
 	}
-	return &rig{New(c), views}
+	r := &rig{Server: New(c), views: views}
+	r.Attach(Node{Registry: views, Ready: func() bool { return !r.notReady }})
+	return r
 }
 
 // keyOf parses [group@@]name.
@@ -79,7 +83,7 @@ func (r *rig) exchange(t rapid.TB, m *dns.Msg, from netip.Addr, overTCP bool) *d
 		t.Fatal(err)
 	}
 	q, resp := r.parse(packed, from, overTCP), new(dns.Msg)
-	packed = r.respond(context.Background(), q, nil)
+	packed = r.respond(context.Background(), q, &r.response)
 	if err := resp.Unpack(packed); err != nil || len(packed) > q.maxResponse() || resp.Id != m.Id {
 		t.Fatalf("a response of %d bytes: %v\n%v", len(packed), err, resp)
 	}
