@@ -138,16 +138,19 @@ func (c ImportUser) apply(t *Tables) error {
 
 // Accepts reports whether a user can take over its binding on another Nactor. It cannot if it was deleted
 // here, or its tokens were revoked, after the other binding began: that would bring those tokens back.
-func (a *Accounts) Accepts(u User, other Binding) bool {
-	i := slices.IndexFunc(a.tables.Bindings, func(b Binding) bool { return b.User == u.Name })
+func (a *Accounts) Accepts(user string, other Binding) bool {
+	i := slices.IndexFunc(a.tables.Bindings, func(b Binding) bool { return b.User == user })
 	if i < 0 {
 		return true
 	}
-	b, m := a.tables.Bindings[i], a.members[u.Name]
-	namesake := m != nil && m.Hash != u.Hash
+	b := a.tables.Bindings[i]
 	endedLater := b.AccountCutoff != 0 && b.AccountCutoff >= other.AccountCutoff
-	return b.AccountID == other.AccountID || namesake || !endedLater
+	return b.AccountID == other.AccountID || b.endedNothing() || !endedLater
 }
+
+// endedNothing reports whether a binding is still as it was created, for a name without an earlier account.
+// Only then does its cutoff not stand for a deletion or a revocation.
+func (b Binding) endedNothing() bool { return b.PasswordID == b.AccountID && b.PasswordCutoff == 0 }
 
 // Rebind applies a change and updates the bindings of the users that it affects.
 type Rebind struct {
@@ -175,7 +178,9 @@ func FirstEver(c Change) Change {
 const clockSkew = 5
 
 func (c Rebind) apply(t *Tables) error {
-	before := NewAccounts(*t) // its members are copies
+	before := NewAccounts(*t) // its members are copies, but its tables are not
+	imported, isImport := c.Change.(ImportUser)
+	adopts := isImport && before.Accepts(imported.Name, imported.Binding)
 	if err := c.Change.apply(t); err != nil {
 		return err
 	}
@@ -202,6 +207,9 @@ func (c Rebind) apply(t *Tables) error {
 		if before.members[name] == nil && !copied { // the hash is no identity: a restore brings an old one back
 			b := created.binding
 			b.AccountID = digest(name, c.Nonce)
+			if b.AccountCutoff == 0 {
+				b.PasswordID = b.AccountID // see [Binding.endedNothing]
+			}
 			switch create, _ := c.Change.(CreateUser); {
 			case c.firstEver && created.admin:
 				t.Users[t.user(name)].Since = 0
@@ -211,7 +219,7 @@ func (c Rebind) apply(t *Tables) error {
 			t.storeBinding(b)
 		}
 	}
-	if imported, ok := c.Change.(ImportUser); ok && before.Accepts(imported.User, imported.Binding) {
+	if adopts {
 		b := imported.Binding
 		b.User, b.Hash = imported.Name, digest(imported.Name, imported.Hash)
 		t.storeBinding(b)

@@ -130,7 +130,7 @@ func (p *restorer) user(u *backup.User) error {
 	}
 	switch {
 	case found && have.Hash == u.Hash: // the same user, but roles may be missing
-		otherTokens := keepsTokens && accounts.Binding(u.Name).AccountID != u.Binding.AccountID && accounts.Accepts(have, u.Binding)
+		otherTokens := keepsTokens && accounts.Binding(u.Name).AccountID != u.Binding.AccountID && accounts.Accepts(u.Name, u.Binding)
 		if otherTokens && u.Name != p.By.User && p.conflict("each server rejects the tokens that the other has issued") {
 			if err := p.write(backup.Updated, func() error { return p.Access.Change(p.ctx, update) }); err != nil {
 				return err

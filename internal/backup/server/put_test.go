@@ -113,8 +113,18 @@ func TestImportKeepsTokens(t *testing.T) {
 	expect("and overwritten", overwrites, true, false)
 	change(standby, auth.RevokeTokens{Name: "app"})
 	expect("revoked on the standby", overwrites, false, false)
+	change(primary, auth.SetPassword{User: authtest.User(t, "app", "third")})
+	expect("and then given a new password on the primary", overwrites, false, false)
+	change(standby, auth.SetPassword{User: authtest.User(t, "app", "fourth")})
+	expect("or on the standby", overwrites, false, false)
 	change(standby, auth.RemoveUser{Name: "app"})
 	expect("deleted on the standby", imports, false, false)
+	change(standby, auth.RemoveUser{Name: "app"})
+	change(standby, auth.CreateUser{User: authtest.User(t, "app", "fifth")})
+	expect("deleted and created again on the standby", overwrites, false, false)
+	standby = server()
+	change(standby, auth.CreateUser{User: authtest.User(t, "app", "fifth")})
+	expect("imported over a namesake", overwrites, true, false)
 
 	forged := backup.User{Name: "other", Hash: authtest.User(t, "", "p").Hash, Binding: auth.Binding{AccountID: "x"}}
 	if _, err := standby.Put(t.Context(), &backup.Object{User: &forged}, imports); errdefs.KindOf(err) != errdefs.KindInvalid {
