@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -37,14 +38,28 @@ type operator struct {
 
 func (u operator) checkLine(ctx context.Context, line string) error {
 	var denied, outcome error
-	for _, c := range new(shell.Shell).Read(line).Commands {
-		outcome = u.check(ctx, c.Words)
+	for _, words := range ownCommands(line) {
+		outcome = u.check(ctx, words)
 		denied = errors.Join(denied, outcome)
 	}
 	if strings.Contains(line, "||") { // a denial may only lead to the last alternative
 		return outcome
 	}
 	return denied
+}
+
+// ownCommands returns the commands that a line runs with this user's rights. The script of a command such
+// as "sudo sh -c" or "su -c" has other rights, so that command stands in for it.
+func ownCommands(line string) (all [][]string) {
+	for _, c := range new(shell.Shell).Read(line).Commands {
+		plainShell := len(c.Via) == 2 && slices.Contains([]string{"sh", "bash"}, filepath.Base(c.Via[0]))
+		if c.Outer == nil || plainShell {
+			all = append(all, c.Words)
+		} else {
+			all = append(all, c.Outer)
+		}
+	}
+	return slices.CompactFunc(all, slices.Equal)
 }
 
 func (u operator) check(ctx context.Context, words []string) error {

@@ -45,6 +45,9 @@ func TestCheckPermitted(t *testing.T) {
 		{line: "/usr/bin/sudo -n -u ops " + bare, allowed: bare, want: "ALL=.ops."},
 		{line: "sudo -n systemctl stop nacos && sudo -n systemctl start 'nacos'", allowed: "systemctl stop nacos", want: "NOPASSWD: systemctl start"},
 		{line: "sh -c 'sleep 1; " + bare + "'", want: "denied"},
+		{line: "sudo -n sh -c 'sleep 1; " + bare + "'", allowed: "sh -c sleep 1; " + bare},
+		{line: "sudo -n sh -c 'sleep 1; " + bare + "'", want: "^[^\n]*NOPASSWD: sh -c sleep 1; " + bare + "'[^\n]*$"},
+		{line: "ssh root@localhost sh -c '" + bare + "'"},
 		{line: bare + " || sudo -n " + bare, allowed: bare},
 		{line: "sudo -A " + bare},
 	} {

@@ -32,6 +32,7 @@ type Command struct {
 	Assigned []Assignment
 	Words    []string // without a leading exec
 	Via      []string // the commands that run it as their script, such as su -c
+	Outer    []string // the words of the first of those commands, with its script
 	Input    string   // its here-document
 	Outputs  []string // the files that it is redirected to
 

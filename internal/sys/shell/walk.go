@@ -42,7 +42,7 @@ type frame struct {
 // context is what a command inherits from the statements around it.
 type context struct {
 	line                        int // 0 outside a simple command or a pipeline
-	via, outputs                []string
+	via, outer, outputs         []string
 	background, piped, uncalled bool
 	branch                      string
 }
@@ -198,6 +198,9 @@ func (f *frame) call(call *syntax.CallExpr, redirects []*syntax.Redirect) {
 	case script != "" && f.steps < maxSteps:
 		f.emit(Command{Assigned: c.Assigned})
 		environment.via = slices.Concat(f.via, via)
+		if f.outer == nil {
+			environment.outer = c.Words
+		}
 		stmts, _ := parse(script)
 		environment.list(stmts)
 	default:
@@ -312,7 +315,7 @@ func (f *frame) emit(c Command) {
 		return
 	}
 	c.Shell = f.Shell
-	c.Line, c.Via, c.Outputs = f.line, f.via, f.outputs
+	c.Line, c.Via, c.Outer, c.Outputs = f.line, f.via, f.outer, f.outputs
 	c.Background, c.Piped, c.Uncalled = f.background, f.piped, f.uncalled
 	c.branch = f.branch
 	if f.followsInvalidLine() {
