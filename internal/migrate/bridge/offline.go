@@ -61,7 +61,7 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 			name := naming.Key{Namespace: namespace, Group: "*", Name: "*"}.String()
 			d := Difference{Kind: KindEphemeral, Name: name, State: Unreadable, Note: err.Error(), Synced: true}
 			differences = append(differences, d)
-			f.retain(namespace, offline)
+			f.retain(namespace, offline, unprotected)
 			continue
 		}
 		listTime += time.Since(start)
@@ -103,13 +103,19 @@ func (f *offlineSync) pass(ctx context.Context) (listTime time.Duration, settlin
 }
 
 // retain adds the last known offline instances of a namespace that cannot be listed. They stay mirrored like
-// the online ones, and so their overrides do not expire. A takeover retains them by itself.
-func (f *offlineSync) retain(namespace string, offline map[naming.Key][]*naming.Instance) {
+// the online ones, and so their overrides do not expire. One whose application has arrived is dropped, because
+// it would be mirrored again when the application stops. A takeover retains them by itself.
+func (f *offlineSync) retain(namespace string, offline, unprotected map[naming.Key][]*naming.Instance) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for key, instances := range f.offline {
 		if key.Namespace == namespace && !f.session.settings.TakeOver {
-			offline[key] = instances
+			view := f.session.cfg.Views.View(key)
+			arrived := services.Copies(view)
+			offline[key] = slices.DeleteFunc(slices.Clone(instances), func(in *naming.Instance) bool {
+				return slices.ContainsFunc(arrived, func(own *naming.Instance) bool { return own.IP == in.IP && own.Port == in.Port })
+			})
+			unprotected[key] = services.Unprotected(view, offline[key]) // the remote may have ended before their drains were copied
 		}
 	}
 }

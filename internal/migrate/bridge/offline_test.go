@@ -66,3 +66,22 @@ func TestPushDoesNotWaitForARemoteThatHoldsWrites(t *testing.T) {
 		t.Errorf("got %v, want %v", err, errHeld)
 	}
 }
+
+func TestRetainedOfflineInstanceEndsWhenItsApplicationArrives(t *testing.T) {
+	at := func(port int, client *naming.Client) *naming.Instance {
+		return &naming.Instance{IP: "127.0.0.1", Port: port, Cluster: "DEFAULT", Ephemeral: true, Client: client}
+	}
+	key := naming.Key{Namespace: "public", Group: "G", Name: "shop"}
+	view := &naming.View{DataModel: naming.V2, Instances: []*naming.Instance{at(1, naming.MirrorClient("here")), at(2, nil)}}
+	f := offlineSync{
+		session: &session{cfg: Config{Views: oneView{view: view}}},
+		offline: map[naming.Key][]*naming.Instance{key: {at(1, nil), at(2, nil)}},
+	}
+	retained, unprotected := map[naming.Key][]*naming.Instance{}, map[naming.Key][]*naming.Instance{}
+	f.retain(key.Namespace, retained, unprotected)
+	for name, got := range map[string][]*naming.Instance{"retained": retained[key], "unprotected": unprotected[key]} {
+		if len(got) != 1 || got[0].Port != 1 {
+			t.Errorf("%s are %v, want only the instance that has not moved", name, got)
+		}
+	}
+}
