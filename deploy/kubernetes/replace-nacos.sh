@@ -660,7 +660,7 @@ await_applications() {
     end=$((SECONDS + 35 + $(services | jq -s '[0, (.[].listed[].metadata."preserved.heart.beat.interval" | tonumber? / 1000)] | [max, 90] | min | floor')))
     until bridge_is '.there == 0' 2>/dev/null || [ $SECONDS -ge $end ]; do sleep 1; done
     check_health "$(saved .healthCheckEnabled)"
-    await 90 "these services to register; if they have stopped, run kubectl -n $namespace exec $via -- target/nactor bridge stop" bridge_is '.onlyThere == null' .onlyThere
+    await 90 "these services to register; if they have stopped, run kubectl -n $namespace exec $via -- target/nactor bridge stop --force" bridge_is '.onlyThere == null' .onlyThere
     nactor bridge status --json | jq -r '(.data // .).remain[]? | "   note: dropping the instances of \(.) that have not registered"' >&2
     # A persistent instance must stay offline if it registers again.
     services | jq -c "$JQ"'key as $key | .listed[] | select(.ephemeral or .enabled or .override | not) |
