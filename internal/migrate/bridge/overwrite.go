@@ -25,7 +25,8 @@ func (s *session) checkNoOverwrite(ctx context.Context) error {
 		return nil
 	}
 	return errdefs.Rejected("the bridge was not started, because the content of %d configs or gray releases differs, and either may be "+
-		"the newer: %s. To keep this server's content, publish it on the remote server too. To take the remote's, run: %s --overwrite",
+		"the newer: %s. To keep this server's content, publish it on the remote server too. "+
+		"To take the remote's for all configs, also those outside the bridge's filters, run: %s --overwrite",
 		len(names), strings.Join(names[:min(len(names), maxNamed)], "; "), s.settings.importCommand("configs"))
 }
 
