@@ -72,7 +72,7 @@ func TestTimeoutsFollowTheIntervalSwitch(t *testing.T) {
 				t.Fatalf("with the switch at %s, a punctual instance is removed", next)
 			}
 		}
-		time.Sleep(time.Minute) // a minute later, the empty service is removed too
+		time.Sleep(90 * time.Second) // between the last timeout and the removal of the empty service
 		if n := r.listed(); n != 0 {
 			t.Errorf("%d dead instances are still listed", n)
 		}
