@@ -235,7 +235,7 @@ func hostOf(in *naming.Instance) naming.Addr { return naming.Addr{IP: in.IP, Por
 func (s *serviceJob) restore(saved naming.Saved, old []*naming.Instance, present index) {
 	ephemeral := len(saved.Instances)+len(old) == 0
 	if ephemeral && (saved.Meta != nil || len(saved.Overrides) > 0) {
-		s.setUp = func(ctx context.Context) error { return s.java.WriteInstance(ctx, http.MethodPost, s.key, placeholder) }
+		s.addExpiring(func(ctx context.Context) error { return s.java.WriteInstance(ctx, http.MethodPost, s.key, placeholder) })
 		defer s.write(http.MethodDelete, placeholder)
 	}
 	all := registrations(saved)

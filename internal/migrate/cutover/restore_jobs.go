@@ -21,7 +21,7 @@ type request func(context.Context) error
 // job is a sequence of steps. The requests of a step are sent at the same time, each until it succeeds.
 type job struct {
 	name  string
-	setUp request     // precedes each attempt, because its effect expires; may be nil
+	setUp request     // see [job.addExpiring]; nil until that step has succeeded
 	steps [][]request // those that are left
 	err   error       // of the last failed request
 }
@@ -32,6 +32,17 @@ func (j *job) fail(ctx context.Context, err error) error {
 		j.err = err
 	}
 	return err
+}
+
+// addExpiring appends a step whose effect expires, so each later attempt of the job begins with it again.
+func (j *job) addExpiring(send request) {
+	j.add(func(ctx context.Context) error {
+		err := send(ctx)
+		if err == nil {
+			j.setUp = send
+		}
+		return err
+	})
 }
 
 // add appends a step.

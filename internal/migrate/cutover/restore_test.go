@@ -68,3 +68,21 @@ func TestOnlyDifferencesAreWritten(t *testing.T) {
 		}
 	})
 }
+
+func TestExpiringStepIsRepeatedOnlyAfterItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var sent string
+		j := &job{}
+		j.add(func(context.Context) error { sent += "a"; return nil })
+		j.addExpiring(func(context.Context) error { sent += "b"; return nil })
+		j.add(func(context.Context) error {
+			if sent != "abb" {
+				return errors.New("service not found")
+			}
+			return nil
+		})
+		if err := completeJobs(t.Context(), []*job{j}); err != nil {
+			t.Errorf("after the requests %s: %v", sent, err)
+		}
+	})
+}

@@ -2,6 +2,8 @@ package nacostest
 
 import (
 	"encoding/json"
+	"maps"
+	"slices"
 	"strings"
 
 	"nactor/internal/grpc/grpcpb"
@@ -17,18 +19,12 @@ func (c *Cluster) distro(m *grpcpb.Payload) *grpcpb.Payload {
 	if err := json.Unmarshal(m.GetBody().GetValue(), &r); err != nil || c.NoDistro {
 		return errorResponse(500, "handle distro request with exception")
 	}
-	var snapshot []object
 	var result any
-	for _, id := range c.clients() {
-		if strings.HasSuffix(id, "#true") {
-			snapshot = append(snapshot, c.clientData(id))
-		}
-		if id == r.DistroData.DistroKey.ResourceKey {
-			result = c.clientData(id)
-		}
-	}
 	if r.DataOperation == "SNAPSHOT" {
-		result = object{"clientSyncDataList": snapshot}
+		sendsHeartbeats := func(id string) bool { return strings.HasSuffix(id, "#true") }
+		result = object{"clientSyncDataList": c.clientData(sendsHeartbeats)}
+	} else if found := c.clientData(func(id string) bool { return id == r.DistroData.DistroKey.ResourceKey }); found != nil {
+		result = found[0]
 	}
 	if result == nil {
 		return payload("DistroDataResponse", object{"resultCode": 200})
@@ -37,20 +33,33 @@ func (c *Cluster) distro(m *grpcpb.Payload) *grpcpb.Payload {
 	return payload("DistroDataResponse", object{"resultCode": 200, "distroData": object{"content": content}})
 }
 
-func (c *Cluster) clientData(id string) object {
-	var namespaces, groups, names []string
-	var infos []object
+// clientData is what a node replicates of a client.
+type clientData struct {
+	ID         string   `json:"clientId"`
+	Namespaces []string `json:"namespaces"`
+	Groups     []string `json:"groupNames"`
+	Names      []string `json:"serviceNames"`
+	Instances  []object `json:"instancePublishInfos"`
+}
+
+func (c *Cluster) clientData(selected func(id string) bool) []*clientData {
+	all := map[string]*clientData{}
 	for key, s := range c.services {
-		in, found := s.instances[id]
-		if !found {
-			continue
+		for id, in := range s.instances {
+			if !selected(id) {
+				continue
+			}
+			values := object{"publishInstanceWeight": in.Weight, "publishInstanceEnable": in.Enabled}
+			for name, value := range in.Metadata {
+				values[name] = value
+			}
+			if all[id] == nil {
+				all[id] = &clientData{ID: id}
+			}
+			d := all[id]
+			d.Namespaces, d.Groups, d.Names = append(d.Namespaces, key.Namespace), append(d.Groups, key.Group), append(d.Names, key.Name)
+			d.Instances = append(d.Instances, object{"ip": in.IP, "port": in.Port, "cluster": in.Cluster, "extendDatum": values})
 		}
-		values := object{"publishInstanceWeight": in.Weight, "publishInstanceEnable": in.Enabled}
-		for name, value := range in.Metadata {
-			values[name] = value
-		}
-		namespaces, groups, names = append(namespaces, key.Namespace), append(groups, key.Group), append(names, key.Name)
-		infos = append(infos, object{"ip": in.IP, "port": in.Port, "cluster": in.Cluster, "extendDatum": values})
 	}
-	return object{"clientId": id, "namespaces": namespaces, "groupNames": groups, "serviceNames": names, "instancePublishInfos": infos}
+	return slices.Collect(maps.Values(all))
 }

@@ -188,7 +188,7 @@ func (s *service) listed() map[string][]Instance {
 			maps.Copy(metadata, o.Metadata)
 		}
 		in.Metadata = metadata
-		if !slices.ContainsFunc(all[in.Cluster], func(other Instance) bool { return reflect.DeepEqual(in, other) }) {
+		if !slices.ContainsFunc(all[in.Cluster], func(other Instance) bool { return in.Port == other.Port && reflect.DeepEqual(in, other) }) {
 			all[in.Cluster] = append(all[in.Cluster], in)
 		}
 	}
