@@ -7,7 +7,6 @@ import (
 	"os/user"
 	"path/filepath"
 	"strconv"
-	"sync"
 
 	"nactor/internal/auth"
 	"nactor/internal/settings"
@@ -28,7 +27,6 @@ type Machine struct {
 	// as the cluster key. If nil, the token saved by nactor login is used.
 	Token, OperatorToken func() string
 	accounts             *auth.Accounts // see [Machine.Fingerprint]
-	readAccounts         sync.Once
 
 	javaSettings *JavaSettings // nil once Nactor has taken over
 	settingsErr  error         // why they could not be resolved; [Machine.Load] reports it

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"nactor/internal/auth"
@@ -53,16 +54,21 @@ func AdminToken(key auth.Secret, lifetime time.Duration) string {
 	return key.Sign(auth.Claims{User: settings.FirstAdmin, Expires: time.Now().Add(lifetime)})
 }
 
+// readingAccounts guards Machine.accounts. It is no field, because a Machine is copied.
+var readingAccounts sync.Mutex
+
 // Fingerprint returns the [auth.Claims.Fingerprint] of a user in the home's database, which Nacos may
 // require of a token. It is "" if the database cannot be read: most versions accept that, and a return
 // must not depend on it.
 func (m *Machine) Fingerprint(user string) string {
-	m.readAccounts.Do(func() {
+	readingAccounts.Lock()
+	defer readingAccounts.Unlock()
+	if m.accounts == nil {
 		ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
 		defer cancel()
 		tables, _ := m.Env.Accounts(ctx, m.Config)
 		m.accounts = auth.NewAccounts(tables)
-	})
+	}
 	return m.accounts.Fingerprint(user)
 }
 
