@@ -210,7 +210,7 @@ func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
 	if err := r.store.apply(ctx, b, r.peers.self); err != nil {
 		return err
 	}
-	return r.obey(b.Fence)
+	return r.updateFence(b.Fence)
 }
 
 // stopJava first makes the home start Nactor, in case systemd restarts it or the machine reboots. It

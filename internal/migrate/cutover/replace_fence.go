@@ -113,8 +113,8 @@ func (r *replacement) fenceRule() firewall.Fence {
 	return firewall.Fence{Name: r.ruleName() + "_f", Host: r.ruleHost(), Except: ownSource, Ports: ports}
 }
 
-// obey carries out the order of a batch.
-func (r *replacement) obey(order fenceOrder) error {
+// updateFence raises or checks the fence, as a batch requests.
+func (r *replacement) updateFence(order fenceOrder) error {
 	switch order {
 	case raiseFence:
 		r.pausedAt = time.Now()
