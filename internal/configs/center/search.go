@@ -70,7 +70,7 @@ type span struct {
 // narrow returns the configs that may match q, and whether all of them do.
 func (x *index) narrow(q configs.Search) (_ span, exact bool) {
 	isName := func(pattern string) bool { return pattern != "" && (!q.Blur || !strings.Contains(pattern, "*")) }
-	isAny := func(pattern string) bool { return pattern == "" || q.Blur && pattern == "*" }
+	isAny := func(pattern string) bool { return pattern == "" || (q.Blur && pattern == "*") }
 	tree, of, prefix := x.byDataID, fields(dataIDFirst), []string{q.Namespace}
 	switch {
 	case isName(q.DataID):
