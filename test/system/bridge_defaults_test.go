@@ -112,16 +112,19 @@ func TestBridgeStartOverwritesNoContent(t *testing.T) {
 }
 
 // An application registers on the remote, moves, and deregisters here before the bridge has seen the instance.
+// Later it starts on the remote again.
 func TestTakeoverCopiesNoDeregisteredInstance(t *testing.T) {
 	t.Parallel()
 	s, _ := newBridgeTest(t, "2.5.1")
 	s.start("--take-over", "--merge-persistent")
 	thaw := s.remote.FreezeLists()
-	for i := 1; i <= 2; i++ {
+	registerRemote := func(i int) {
 		in := app(i)
 		in.Ephemeral = false
 		s.remote.RegisterPersistent(bridged, in)
 	}
+	registerRemote(1)
+	registerRemote(2)
 	s.local.must("DELETE", "/nacos/v1/ns/instance", params("", "serviceName", "s", "ip", app(1).IP, "port", "80", "ephemeral", "false"))
 	thaw()
 	proctest.Eventually(t, proctest.Timeout, "the copy", func() bool { return strings.Contains(s.listLocal(), app(2).IP) })
@@ -129,4 +132,6 @@ func TestTakeoverCopiesNoDeregisteredInstance(t *testing.T) {
 	if strings.Contains(s.listLocal(), app(1).IP) {
 		t.Error("the deregistered instance is back")
 	}
+	registerRemote(1)
+	proctest.Eventually(t, proctest.Timeout, "the copy of the new registration", func() bool { return strings.Contains(s.listLocal(), app(1).IP) })
 }

@@ -121,7 +121,8 @@ func (b *Bridge) claim(ctx context.Context, key naming.Key, part string) error {
 	})
 }
 
-// removalTTL is how long a deregistration here wins against the remote, whose frozen lists can be that late.
+// removalTTL is how long a deregistration here wins against a remote that has not listed the instance yet.
+// Its frozen lists can be that late.
 const removalTTL = 5 * time.Minute
 
 // recordRemoval records a deregistration in a takeover. The application may have registered the instance on the
@@ -138,16 +139,30 @@ func (doc claimsDocument) recentlyRemoved(instance string) bool {
 	return time.Since(doc.Removed[instance]) < removalTTL
 }
 
+// endRemoval forgets the deregistration of a given time, which the remote has followed. The next
+// registration on the remote is then a new one. If the write fails, the record still expires.
+func (c *comparer) endRemoval(ctx context.Context, key naming.Key, part string, at time.Time) {
+	_ = updateClaims(ctx, c.cfg.Documents, c.settings, key, func(doc *claimsDocument, _ Settings) bool {
+		isSame := doc.Removed[importedName(key, part)].Equal(at)
+		delete(doc.Removed, importedName(key, part))
+		return isSame
+	})
+}
+
 // updateClaims applies change to a service's shard, and stores that if change returns true.
 func (b *Bridge) updateClaims(ctx context.Context, key naming.Key, change func(*claimsDocument, Settings) bool) error {
 	settings, err := b.Settings()
 	if err != nil {
 		return nil
 	}
+	return updateClaims(ctx, b.cfg.Documents, settings, key, change)
+}
+
+func updateClaims(ctx context.Context, documents Documents, settings Settings, key naming.Key, change func(*claimsDocument, Settings) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, timeouts.Request)
 	defer cancel()
 	for {
-		doc, version, err := readClaims(b.cfg.Documents, settings, key)
+		doc, version, err := readClaims(documents, settings, key)
 		if err != nil || !change(&doc, settings) {
 			return err
 		}
@@ -155,8 +170,8 @@ func (b *Bridge) updateClaims(ctx context.Context, key naming.Key, change func(*
 		if err != nil {
 			return err
 		}
-		_, err = b.cfg.Documents.PutDocument(ctx, claimsDocumentName(key), version, data)
-		if _, latest, _ := b.cfg.Documents.Document(claimsDocumentName(key)); err == nil || latest == version || ctx.Err() != nil {
+		_, err = documents.PutDocument(ctx, claimsDocumentName(key), version, data)
+		if _, latest, _ := documents.Document(claimsDocumentName(key)); err == nil || latest == version || ctx.Err() != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"time"
 
 	"nactor/internal/migrate/bridge/merge"
 	"nactor/internal/migrate/bridge/nacos"
@@ -142,7 +143,9 @@ func (c *comparer) inspectService(ctx context.Context, s subject) (objects []*ob
 			remote:   remote[part],
 			marked:   remote[part] != nil && services.HasMark(remote[part].Metadata, c.mark),
 			claims:   doc.Counts[key.String()][part],
-			removed:  doc.recentlyRemoved(importedName(key, part)),
+		}
+		if doc.recentlyRemoved(importedName(key, part)) {
+			w.removed = doc.Removed[importedName(key, part)]
 		}
 		o := &object{
 			subject:  s,
@@ -170,7 +173,7 @@ type instanceWriter struct {
 	local, remote *naming.Instance // nil on a side that lacks the instance
 	marked        bool             // the remote instance is this bridge's copy
 	claims        int
-	removed       bool // see [Bridge.recordRemoval]
+	removed       time.Time // zero unless it is recent; see [Bridge.recordRemoval]
 }
 
 // classify records in o what the merge may do with the instance. By default it may do anything, and
@@ -275,11 +278,11 @@ func (w *instanceWriter) writeRemote(ctx context.Context, p merge.Plan) error {
 // trackInstance reports whether the merge decides on an instance, and if so prepares its baseline
 // entry e. An instance that only one side has, and that was not deleted on the other, is left to the
 // session, and loses its baseline.
-func (y *syncer) trackInstance(o *object, e *entry) (useMerge bool) {
+func (y *syncer) trackInstance(ctx context.Context, o *object, e *entry) (useMerge bool) {
 	forget := func() { y.baseline.set(o.subject, o.part, entry{}) }
 
 	if w, merged := o.writer.(mergedWriter); merged {
-		w.track(e)
+		w.track(ctx, o.part, e)
 		return true
 	}
 	w, synced := o.writer.(*instanceWriter)

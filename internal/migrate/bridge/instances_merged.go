@@ -32,12 +32,16 @@ func (w *instanceWriter) classifyMerged(o *object, agreed entry) {
 }
 
 // track prepares the baseline entry of the instance.
-func (w mergedWriter) track(e *entry) {
+func (w mergedWriter) track(ctx context.Context, part string, e *entry) {
 	if w.remote != nil {
 		e.Claims = w.claims
 	}
-	if w.removed && w.local == nil && w.remote != nil { // with this base, the merge sees a local deletion
+	switch {
+	case w.removed.IsZero() || w.local != nil:
+	case w.remote != nil: // with this base, the merge sees a local deletion
 		e.Base = merge.Base{Fields: instanceFields(w.remote)}
+	default:
+		w.endRemoval(ctx, w.key, part, w.removed)
 	}
 }
 

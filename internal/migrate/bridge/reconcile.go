@@ -157,7 +157,7 @@ func (e entry) deleted() entry { return entry{Base: merge.Base{Sent: e.Sent}, se
 // acknowledged write to the remote to sent.
 func (y *syncer) apply(ctx context.Context, o *object, sent map[string]sentWrite) (wrote bool, err error) {
 	e := y.baseline.get(o.subject, o.part)
-	if o.kind == KindInstance && !y.trackInstance(o, &e) {
+	if o.kind == KindInstance && !y.trackInstance(ctx, o, &e) {
 		return false, nil
 	}
 	exists := o.Local != nil || o.Remote != nil
