@@ -2,9 +2,11 @@ package bridge
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/migrate/bridge/services"
 	"nactor/internal/naming"
 )
@@ -23,6 +25,10 @@ type drainCopier struct {
 	session  *session
 	suspects map[registeredAt]suspect // owned by the pass
 	problem  atomic.Pointer[string]   // why the last read has failed, or nil
+
+	reading sync.Mutex // held by the call of copyAtOnce that reads for all others
+	mu      sync.Mutex
+	waiting map[naming.Key][]*naming.Instance // for the next such read
 }
 
 // suspect is an offline instance that may have been drained.
@@ -34,7 +40,7 @@ type suspect struct {
 // copy copies the drains among the [services.Unprotected] instances of a pass. If the remote does not
 // reveal its registrations, an instance that stays offline counts as drained.
 func (c *drainCopier) copy(ctx context.Context, unprotected map[naming.Key][]*naming.Instance) {
-	s, now := c.session, time.Now()
+	now := time.Now()
 	suspects, due := map[registeredAt]suspect{}, map[naming.Key][]*naming.Instance{}
 	for key, instances := range unprotected {
 		for _, in := range instances {
@@ -53,9 +59,7 @@ func (c *drainCopier) copy(ctx context.Context, unprotected map[naming.Key][]*na
 	if len(due) == 0 {
 		return
 	}
-	readCtx, cancel := context.WithTimeout(ctx, readDrainsTimeout)
-	defer cancel()
-	drains, err := s.server.Drains(readCtx, due)
+	drains, err := c.read(ctx, due)
 	if ctx.Err() != nil {
 		return
 	}
@@ -76,6 +80,44 @@ func (c *drainCopier) copy(ctx context.Context, unprotected map[naming.Key][]*na
 			}
 		}
 	}
+}
+
+// copyAtOnce copies the drains among unprotected instances that have just gone offline, while the remote
+// still has their registrations. Concurrent calls share a read. What fails is left to the next pass.
+func (c *drainCopier) copyAtOnce(ctx context.Context, key naming.Key, unprotected []*naming.Instance) {
+	if len(unprotected) == 0 {
+		return
+	}
+	c.mu.Lock()
+	if c.waiting == nil {
+		c.waiting = map[naming.Key][]*naming.Instance{}
+	}
+	c.waiting[key] = append(c.waiting[key], unprotected...)
+	c.mu.Unlock()
+
+	c.reading.Lock()
+	defer c.reading.Unlock()
+	c.mu.Lock()
+	due := c.waiting
+	c.waiting = nil
+	c.mu.Unlock()
+	if len(due) == 0 {
+		return
+	}
+	drains, _ := c.read(ctx, due)
+	for key, instances := range due {
+		for _, in := range instances {
+			if keptUntil, drained := drains[in]; drained {
+				c.store(ctx, key, in, keptUntil)
+			}
+		}
+	}
+}
+
+func (c *drainCopier) read(ctx context.Context, offline map[naming.Key][]*naming.Instance) (nacos.Drains, error) {
+	ctx, cancel := context.WithTimeout(ctx, readDrainsTimeout)
+	defer cancel()
+	return c.session.server.Drains(ctx, offline)
 }
 
 // store writes an override, unless the instance has changed locally during the read.

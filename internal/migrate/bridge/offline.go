@@ -121,7 +121,7 @@ func (f *offlineSync) retain(namespace string, offline, unprotected map[naming.K
 }
 
 // lookUp finds out at once whether instances that have left a list are offline. On a large remote the
-// next pass comes late, and in a takeover their applications could register here as online before it.
+// next pass comes late, and their applications could stop, or register here as online, before it.
 func (s *session) lookUp(ctx context.Context, key naming.Key, unlisted []*naming.Instance) {
 	ctx, cancel := context.WithTimeout(ctx, services.DrainGrace)
 	defer cancel()
@@ -133,7 +133,12 @@ func (s *session) lookUp(ctx context.Context, key naming.Key, unlisted []*naming
 		s.cfg.Logger.Debug("cannot tell whether an instance has gone offline on the remote server", "service", key.String(), "err", err)
 		return
 	}
-	offline, _ := new(services.Offline).Mirrorable(s.cfg.Views.View(key), all) // outdated overrides wait for the pass
+	view := s.cfg.Views.View(key)
+	if !s.settings.TakeOver {
+		s.syncer.offline.drains.copyAtOnce(ctx, key, services.Unprotected(view, all))
+		return
+	}
+	offline, _ := new(services.Offline).Mirrorable(view, all) // outdated overrides wait for the pass
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	update := s.enqueue(key)

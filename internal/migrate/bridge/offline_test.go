@@ -1,7 +1,9 @@
 package bridge
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -41,13 +43,42 @@ func TestLookUpOutlastsAFailure(t *testing.T) {
 		w.Write([]byte(`{"count": 1, "list": [{"ip": "127.0.0.1", "port": 80, "clusterName": "DEFAULT", "enabled": false, "ephemeral": true}]}`))
 	})
 	s := &session{
-		cfg:    Config{Views: oneView{}, Logger: slog.New(slog.DiscardHandler)},
-		server: server, recordSem: semaphore.NewWeighted(1), pending: map[naming.Key]*serviceUpdate{}, wake: wake.New(),
+		cfg:      Config{Views: oneView{}, Logger: slog.New(slog.DiscardHandler)},
+		settings: Settings{TakeOver: true},
+		server:   server, recordSem: semaphore.NewWeighted(1), pending: map[naming.Key]*serviceUpdate{}, wake: wake.New(),
 	}
 	key := naming.Key{Namespace: "public", Group: "G", Name: "shop"}
 	s.lookUp(t.Context(), key, []*naming.Instance{{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT"}})
 	if update := s.pending[key]; update == nil || len(update.offline) != 1 {
 		t.Errorf("got %+v, want the offline instance", update)
+	}
+}
+
+// updates is a registry that collects overrides.
+type updates struct{ got []naming.Update }
+
+func (u *updates) Do(_ context.Context, _ naming.Key, cmd naming.Command) (naming.Result, error) {
+	u.got = append(u.got, cmd.(naming.Update))
+	return naming.Result{}, nil
+}
+
+// The application may stop before the next pass, which then finds nothing.
+func TestDrainIsCopiedWhenItsInstanceLeavesTheList(t *testing.T) {
+	server := serveRemote(t, func(w http.ResponseWriter, _ *http.Request) {
+		const offline = `"ip": "127.0.0.1", "clusterName": "DEFAULT", "enabled": false, "ephemeral": true`
+		fmt.Fprintf(w, `{"count": 2, "list": [{%s, "port": 1, "override": {"enabled": false}}, {%[1]s, "port": 2}]}`, offline)
+	})
+	registry := &updates{}
+	s := &session{
+		cfg:    Config{Views: oneView{view: &naming.View{DataModel: naming.V2}}, Registry: registry, Logger: slog.New(slog.DiscardHandler)},
+		server: server, recordSem: semaphore.NewWeighted(1),
+	}
+	s.syncer = newSyncer(s)
+	var rules services.Service
+	rules.Listed(1, []*naming.Instance{{IP: "127.0.0.1", Port: 1, Cluster: "DEFAULT"}, {IP: "127.0.0.1", Port: 2, Cluster: "DEFAULT"}})
+	s.lookUp(t.Context(), naming.Key{Namespace: "public", Group: "G", Name: "shop"}, rules.Listed(2, nil))
+	if got := registry.got; len(got) != 1 || got[0].Addr.Port != 1 || !got[0].Override.Offline() {
+		t.Errorf("got %+v, want only the operator's drain", got)
 	}
 }
 

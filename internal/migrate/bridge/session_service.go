@@ -80,7 +80,7 @@ func (s *session) applyUpdate(ctx context.Context, key naming.Key, svc *service,
 		}
 	}
 	if update.listed && conn.up {
-		if unlisted := svc.rules.Listed(s.cfg.Clock.Now(), update.list); len(unlisted) > 0 {
+		if unlisted := svc.rules.Listed(s.cfg.Clock.Now(), update.list); len(unlisted) > 0 && !s.server.OverHTTP {
 			s.wg.Go(func() { s.lookUp(ctx, key, unlisted) })
 		}
 	}

@@ -125,8 +125,8 @@ func (s *Service) OwnerChanged() {
 	}
 }
 
-// Listed applies a full list of the remote's instances. In a takeover, it returns those that have just
-// left the list, and so may have gone offline.
+// Listed applies a full list of the remote's instances. Except in a hand-over, it returns those that have
+// just left the list, and so may have gone offline.
 func (s *Service) Listed(now naming.Instant, list []*naming.Instance) (unlisted []*naming.Instance) {
 	before := s.remote
 	s.listed = true
@@ -157,7 +157,7 @@ func (s *Service) Listed(now naming.Instant, list []*naming.Instance) (unlisted 
 		}
 	}
 	for h, r := range before {
-		if s.TakeOver && s.remote[h] == nil && !r.retained && !r.copied {
+		if !s.HandOver && s.remote[h] == nil && !r.retained && !r.copied {
 			unlisted = append(unlisted, r.Instance)
 		}
 		switch {
