@@ -32,7 +32,7 @@ func (r *replacement) checks() []machine.Check {
 			return err
 		}},
 		{Name: "members", Run: r.checkMembers},
-		{Name: "ports", Run: r.checkGossipPort},
+		{Name: "ports", Run: r.checkPorts},
 		{Name: "firewall", Later: true, Run: r.checkFirewall},
 		{Name: "storage", Run: func(ctx context.Context) error { return r.Env.CanJoin(ctx, r.Config, nil) }},
 	}
@@ -61,9 +61,9 @@ func (r *replacement) checkVersion(ctx context.Context) error {
 	return checkCopyable(r.version)
 }
 
-func (r *replacement) checkGossipPort(ctx context.Context) error {
-	if !r.clustered() {
-		return nil
+func (r *replacement) checkPorts(ctx context.Context) error {
+	if err := r.CheckDNSPort(ctx); err != nil || !r.clustered() {
+		return err
 	}
 	return r.CheckGossipPort(ctx)
 }

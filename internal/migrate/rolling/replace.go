@@ -201,7 +201,7 @@ func (r *replacement) checkStore(ctx context.Context, nactor []string) error {
 // checkPorts returns an error if another process uses a port that the new server needs and that the
 // Java node does not hold.
 func (r *replacement) checkPorts(ctx context.Context) error {
-	if err := r.CheckGossipPort(ctx); err != nil {
+	if err := errors.Join(r.CheckGossipPort(ctx), r.CheckDNSPort(ctx)); err != nil {
 		return err
 	}
 	var ports []int
