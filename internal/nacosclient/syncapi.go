@@ -310,6 +310,26 @@ func (s *SyncAPI) WriteInstance(ctx context.Context, method string, key naming.K
 	return s.writeNaming(ctx, method, "instance", key, InstanceParams(key, in, method != http.MethodDelete))
 }
 
+// Beat sends a light heartbeat, and reports whether the server has the instance.
+func (s *SyncAPI) Beat(ctx context.Context, key naming.Key, in *naming.Instance) (known bool, err error) {
+	method, path, codeNotFound := http.MethodPut, "/v1/ns/instance/beat", 20404
+	query := InstanceParams(key, in, false)
+	if s.v3 {
+		method, path, codeNotFound = http.MethodPost, "/v3/client/ns/instance", 21003
+		maps.Copy(query, keyParams3(key.Namespace, key.Group, "serviceName", key.Name))
+		query.Set("heartBeat", "true")
+	}
+	body, err := s.c.Send(ctx, method, path, query)
+	if err != nil {
+		return false, err
+	}
+	var resp struct{ Code int }
+	if err := json.Unmarshal(body, &resp); err != nil {
+		return false, fmt.Errorf("read the heartbeat response: %w", err)
+	}
+	return resp.Code != codeNotFound, nil
+}
+
 // InstanceParams returns the v1 parameters that identify an instance, and optionally its state.
 func InstanceParams(key naming.Key, in *naming.Instance, withState bool) url.Values {
 	query := url.Values{

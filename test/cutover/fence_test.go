@@ -92,6 +92,16 @@ func testSlowCopyCallsTheSwitchOff(c *cluster) {
 	check()
 }
 
+// The stalled node may be a raft leader that has acknowledged a write, which the copied node then lacks.
+func testStalledMemberCallsTheSwitchOff(c *cluster) {
+	check := c.unchanged(c.nodes...)
+	n := c.nodes[last]
+	_, resume := c.holdJava(n, func(*http.Request) bool { return strings.HasSuffix(tableOf(n), "_f") })
+	fail("Java", c.launchAll("replace", "--yes")...)
+	resume()
+	check()
+}
+
 func testFlushedFenceCallsTheSwitchOff(c *cluster) {
 	check := c.unchanged(c.nodes...)
 	commands, resume := c.replaceUpToTheFence()

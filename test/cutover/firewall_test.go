@@ -48,6 +48,7 @@ func TestFirewall(t *testing.T) {
 	}
 	onJava("writes up to the switch", 3, testWritesUpToTheSwitch)
 	onJava("Java is too slow behind the fence", 3, testSlowCopyCallsTheSwitchOff)
+	onJava("another Java stalls behind the fence", 3, testStalledMemberCallsTheSwitchOff)
 	onJava("a fence is flushed", 3, testFlushedFenceCallsTheSwitchOff)
 	onJava("the command dies behind its fence", 1, testFenceOutlivesNoCommand)
 

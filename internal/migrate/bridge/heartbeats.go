@@ -38,7 +38,7 @@ func (b *Bridge) ForwardBeat(ctx context.Context, key naming.Key, mirrored *nami
 	}
 	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
 	defer cancel()
-	return t.beats.stays(remote.Beat(ctx, key, mirrored))
+	return t.beats.stays(remote.API.Beat(ctx, key, mirrored))
 }
 
 // stays judges the outcome of a forwarded heartbeat.

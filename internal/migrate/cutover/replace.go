@@ -23,15 +23,16 @@ import (
 // replacement is one run of nactor upgrade replace.
 type replacement struct {
 	command
-	java     *nacosclient.Client
-	version  string
-	tokens   copies.JavaTokens
-	store    stagedStore
-	unstage  func() // nil until the binary is in the home
-	fence    fence
-	breach   error     // why the fence did not hold until Java was killed
-	pausedAt time.Time // when the fence was raised
-	killedAt time.Time
+	java       *nacosclient.Client
+	version    string
+	tokens     copies.JavaTokens
+	store      stagedStore
+	unstage    func() // nil until the binary is in the home
+	fence      fence
+	shortLived shortLived
+	breach     error     // why the fence did not hold until Java was killed
+	pausedAt   time.Time // when the fence was raised
+	killedAt   time.Time
 }
 
 // Replace replaces the Java node of a home with Nactor, together with all other members.
@@ -45,7 +46,7 @@ func Replace(ctx context.Context, o Options) error {
 			return err
 		}
 	}
-	r := &replacement{}
+	r := &replacement{shortLived: shortLived{}}
 	unlock, err := r.open(ctx, o)
 	if err != nil {
 		return err
@@ -210,7 +211,7 @@ func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
 	if err := r.store.apply(ctx, b, r.peers.self); err != nil {
 		return err
 	}
-	return r.updateFence(b.Fence)
+	return r.updateFence(ctx, b)
 }
 
 // stopJava first makes the home start Nactor, in case systemd restarts it or the machine reboots. It

@@ -25,6 +25,8 @@ const (
 	fenceLimit = 6 * time.Second
 	// fenceReserve is how long the fence must still hold after the last batch, for the decision to arrive.
 	fenceReserve = 500 * time.Millisecond
+
+	connectionsBehindFence = 16
 )
 
 var errFenceExpired = fmt.Errorf("the last copy did not fit into the %v for which Java's clients may be kept waiting. "+
@@ -35,21 +37,23 @@ type fenceOrder string
 
 const (
 	raiseFence fenceOrder = "raise"
+	probeJava  fenceOrder = "probe" // wait until the local Java node responds; see [reader.finish]
 	checkFence fenceOrder = "check" // the batch is the last, and counts only if the fence has held since it was raised
 )
 
 // fence keeps all but this command from the local Java node. Safe for concurrent use.
 type fence struct {
-	mu    sync.Mutex
-	tool  firewall.Tool
-	rule  firewall.Fence
-	until time.Time // zero unless the rule may exist
+	mu        sync.Mutex
+	tool      firewall.Tool
+	rule      firewall.Fence
+	until     time.Time // zero unless the rule may exist
+	stopBeats func()
 }
 
-func (f *fence) raise(tool firewall.Tool, rule firewall.Fence) error {
+func (f *fence) raise(tool firewall.Tool, rule firewall.Fence, stopBeats func()) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.tool, f.rule = tool, rule
+	f.tool, f.rule, f.stopBeats = tool, rule, stopBeats
 	until, err := tool.Raise(rule, fenceLimit)
 	f.until = cmp.Or(until, time.Now()) // after an error, a part of the rule may be left
 	return err
@@ -90,6 +94,7 @@ func (f *fence) lift() {
 	defer f.mu.Unlock()
 	if !f.until.IsZero() {
 		_ = f.tool.Remove(f.rule.Name)
+		f.stopBeats()
 		f.until = time.Time{}
 	}
 }
@@ -113,12 +118,21 @@ func (r *replacement) fenceRule() firewall.Fence {
 	return firewall.Fence{Name: r.ruleName() + "_f", Host: r.ruleHost(), Except: ownSource, Ports: ports}
 }
 
-// updateFence raises or checks the fence, as a batch requests.
-func (r *replacement) updateFence(order fenceOrder) error {
-	switch order {
+// updateFence does what a batch orders.
+func (r *replacement) updateFence(ctx context.Context, b *batch) error {
+	r.shortLived.update(b)
+	switch b.Fence {
 	case raiseFence:
+		// Java rejects a member's heartbeat for another node's instance. It would forward a client's into the fence.
+		asMember := r.java.WithHeader("User-Agent", "Nacos-Server:v"+r.version).SyncAPI(r.version)
 		r.pausedAt = time.Now()
-		return r.fence.raise(r.tool, r.fenceRule())
+		return r.fence.raise(r.tool, r.fenceRule(), r.shortLived.keepAlive(context.WithoutCancel(ctx), asMember))
+	case probeJava:
+		ctx, cancel := context.WithTimeout(ctx, fenceLimit)
+		defer cancel()
+		if _, err := r.java.State(ctx); err != nil {
+			return fmt.Errorf("its Java node does not respond, and may hold writes that the copy lacks: %w", err)
+		}
 	case checkFence:
 		return r.fence.check(fenceReserve)
 	}
@@ -129,9 +143,8 @@ func (r *replacement) updateFence(order fenceOrder) error {
 func (r *replacement) clientBehindFence() *nacosclient.Client {
 	options := r.clientOptions()
 	if r.fences() {
-		const idleConnections = 16
 		options.HTTP = &http.Client{Transport: &http.Transport{
-			MaxIdleConnsPerHost: idleConnections,
+			MaxIdleConnsPerHost: 2 * connectionsBehindFence,
 			DialContext:         func(ctx context.Context, _, address string) (net.Conn, error) { return dialAsOwn(ctx, address) },
 		}}
 	}

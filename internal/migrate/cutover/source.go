@@ -67,11 +67,10 @@ func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *b
 		isQuick := b.Number > 0 && took < quickRead
 		isLast = isQuick || reads == maxReads
 		if isLast && s.fenced {
-			if maxListLag+took > fenceLimit-fenceReserve { // clients would wait in vain
+			if 2*(listLag+took) > fenceLimit-fenceReserve { // clients would wait in vain
 				return fmt.Errorf("a read of Java's changes takes %.1f s, so %w", took.Seconds(), errFenceExpired)
 			}
 			b.Fence = raiseFence
-			r.fencedAt = time.Now()
 		}
 		if err := stage(ctx, b); err != nil {
 			return err
@@ -89,28 +88,25 @@ func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *b
 }
 
 // finish copies behind the fence until maxListLag has passed, and a read finds nothing written since the read before.
+// A Java node that was stalled lists its last writes late, and a stalled raft leader delays those of all nodes.
+// So each read begins a whole listLag after all nodes have responded.
 func (r *reader) finish(ctx context.Context, stage func(context.Context, *batch) error) error {
 	earliestEnd := time.Now().Add(maxListLag)
-	next := time.Now().Add(maxListLag % listLag)
-	for {
-		if err := wake.Sleep(ctx, time.Until(next)); err != nil {
+	for pause, isFirst := listLag, true; ; pause, isFirst = max(listLag, time.Until(earliestEnd)), false {
+		if err := wake.Sleep(ctx, pause); err != nil {
 			return err
 		}
-		began := time.Now()
 		b, wasWritten, err := r.next(ctx)
 		if err != nil {
 			return err
 		}
-		isLast := !wasWritten && !began.Before(earliestEnd)
-		if isLast {
+		if !wasWritten && !isFirst {
 			b.Fence = checkFence
+			return stage(ctx, b)
 		}
-		if err := stage(ctx, b); err != nil || isLast {
+		b.Fence = probeJava
+		if err := stage(ctx, b); err != nil {
 			return err
-		}
-		next = began.Add(listLag)
-		if wouldDelayLast := time.Until(earliestEnd) < time.Since(began); wouldDelayLast && next.Before(earliestEnd) {
-			next = earliestEnd
 		}
 	}
 }

@@ -38,9 +38,8 @@ type copiedService struct {
 // reader turns the changes of a source into batches.
 type reader struct {
 	source
-	list     lister
-	plan     plan
-	fencedAt time.Time // zero until then
+	list lister
+	plan plan
 
 	batches       int // since the last one that had everything
 	copied        map[naming.Key]copiedService
@@ -118,9 +117,6 @@ func (r *reader) readChanges(ctx context.Context, listed nacosclient.Lists) (cha
 		}
 		list := s.List()
 		next := service{Key: s.Key, Instances: list.Instances}
-		if !r.fencedAt.IsZero() {
-			next.Instances = withSilenced(next.Instances, r.copied[s.Key].Instances, time.Since(r.fencedAt))
-		}
 		if s.Content().Configured() || len(next.Instances) == 0 { // otherwise it ends with its instances
 			next.Meta = &s.Meta
 		}
@@ -140,27 +136,6 @@ func (r *reader) readChanges(ctx context.Context, listed nacosclient.Lists) (cha
 		}
 	}
 	return changed, wasWritten, nil
-}
-
-// withSilenced keeps the earlier instances whose heartbeat timeouts are so short that the time behind the
-// fence may have made Java remove them, or mark them as unhealthy.
-func withSilenced(listed, earlier []*naming.Instance, fenced time.Duration) []*naming.Instance {
-	all := slices.Clone(listed)
-	for _, in := range earlier {
-		silence := fenced + cmp.Or(naming.BeatInterval(in.Metadata), naming.DefaultBeatInterval)
-		if !in.Ephemeral || min(naming.BeatTimeout(in.Metadata), naming.DeleteTimeout(in.Metadata)) > silence {
-			continue
-		}
-		i := slices.IndexFunc(all, func(now *naming.Instance) bool { return now.Compare(in) == 0 })
-		if i < 0 {
-			all = append(all, in)
-			continue
-		}
-		all[i] = new(*all[i])
-		all[i].Healthy = all[i].Healthy || in.Healthy
-	}
-	slices.SortStableFunc(all, (*naming.Instance).Compare)
-	return all
 }
 
 // settingsChanged returns when Java has last written the raft log of its service settings, or now if a

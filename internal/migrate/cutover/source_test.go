@@ -62,16 +62,12 @@ func copyOf(t *testing.T, java *simulated, settingsChanged func() time.Time, beh
 }
 
 func TestLastBatchHasWhatJavaListsLate(t *testing.T) {
-	const shortTimeouts = `&metadata={"preserved.heart.beat.interval":"1000","preserved.heart.beat.timeout":"3000"}`
 	synctest.Test(t, func(t *testing.T) {
-		java := simulate(t, "POST /instance serviceName=db&ephemeral=false&ip=127.0.0.1&port=1",
-			"POST /instance serviceName=quick&ip=127.0.0.1&port=2"+shortTimeouts, "POST /instance serviceName=quick&ip=127.0.0.1&port=4"+shortTimeouts,
-			"POST /instance serviceName=leaves&ip=127.0.0.1&port=3")
+		java := simulate(t, "POST /instance serviceName=db&ephemeral=false&ip=127.0.0.1&port=1", "POST /instance serviceName=leaves&ip=127.0.0.1&port=3")
 		var changed time.Time
 		last, services, err := copyOf(t, java, func() time.Time { return changed }, func() {
 			changed = time.Now()
-			java.send("PUT /service serviceName=db&protectThreshold=0.5", "DELETE /instance serviceName=quick&ip=127.0.0.1&port=4")
-			time.AfterFunc(2100*time.Millisecond, func() { java.send("DELETE /instance serviceName=quick&ip=127.0.0.1&port=2") })
+			java.send("PUT /service serviceName=db&protectThreshold=0.5")
 			time.AfterFunc(2200*time.Millisecond, func() { java.send("DELETE /instance serviceName=leaves&ip=127.0.0.1&port=3") })
 			time.AfterFunc(3200*time.Millisecond, func() { java.send("PUT /operator/switches entry=check&value=false") })
 		})
@@ -81,10 +77,27 @@ func TestLastBatchHasWhatJavaListsLate(t *testing.T) {
 		if meta := services["db"].Meta; meta == nil || meta.ProtectThreshold != 0.5 || len(last.Switches) != 1 {
 			t.Errorf("got the settings %v and the switches %v, want the changed ones", meta, last.Switches)
 		}
-		if len(services["leaves"].Instances) != 0 || len(services["quick"].Instances) != 1 {
-			t.Errorf("got %v, want only the instance that the fence may have silenced", services)
+		if got := services["leaves"].Instances; len(got) != 0 {
+			t.Errorf("got %v, which has deregistered", got)
 		}
 	})
+}
+
+// Java acknowledges a write just before the fence, stalls, and lists the write half a second after it has resumed.
+func TestLastBatchHasTheWriteOfAStalledJava(t *testing.T) {
+	for stall := time.Duration(0); stall <= 3*time.Second; stall += 250 * time.Millisecond {
+		synctest.Test(t, func(t *testing.T) {
+			java := simulate(t, "POST /instance serviceName=db&ephemeral=false&ip=127.0.0.1&port=1")
+			_, services, err := copyOf(t, java, func() time.Time { return time.Time{} }, func() {
+				resumes := time.Now().Add(stall)
+				java.latency = func(*http.Request) time.Duration { return time.Until(resumes) }
+				time.AfterFunc(stall+600*time.Millisecond, func() { java.send("POST /instance serviceName=db&ephemeral=false&ip=127.0.0.1&port=2") })
+			})
+			if got := services["db"].Instances; err != nil || len(got) != 2 {
+				t.Errorf("after a stall of %v: got %v and %v, want both instances", stall, got, err)
+			}
+		})
+	}
 }
 
 func TestCopyThatDoesNotFitBehindTheFence(t *testing.T) {

@@ -92,7 +92,7 @@ func (j javaCluster) Registered(ctx context.Context) (nacosclient.Registered, er
 }
 
 func (j javaCluster) Beat(ctx context.Context, key naming.Key, in *naming.Instance) (bool, error) {
-	return j.server.Beat(ctx, key, in)
+	return j.server.API.Beat(ctx, key, in)
 }
 
 func (j javaCluster) WriteInstance(ctx context.Context, method string, key naming.Key, in *naming.Instance) error {

@@ -232,22 +232,6 @@ func (b *httpPublisher) finish(task copyTask, owned bool, err error) {
 	b.err = err
 }
 
-// codeNotFound is the response code of a heartbeat for an unknown instance.
-const codeNotFound = 20404
-
-// Beat sends a light heartbeat, and reports whether the server has the instance.
-func (s *Server) Beat(ctx context.Context, key naming.Key, in *naming.Instance) (known bool, err error) {
-	body, err := s.Send(ctx, http.MethodPut, "/v1/ns/instance/beat", api.InstanceParams(key, in, false))
-	if err != nil {
-		return false, err
-	}
-	var resp struct{ Code int }
-	if err := json.Unmarshal(body, &resp); err != nil {
-		return false, fmt.Errorf("read the heartbeat response: %w", err)
-	}
-	return resp.Code != codeNotFound, nil
-}
-
 // syncCopy creates, renews or deletes the record of a copy. It reports whether the bridge owns the
 // resulting record.
 func (s *Server) syncCopy(ctx context.Context, task copyTask) (owned bool, err error) {
@@ -277,7 +261,7 @@ func (s *Server) syncCopy(ctx context.Context, task copyTask) (owned bool, err e
 		}
 	}
 	if task.in.Healthy && !task.dirty {
-		if known, err := s.Beat(ctx, task.key, task.in); known || err != nil {
+		if known, err := s.API.Beat(ctx, task.key, task.in); known || err != nil {
 			return task.owned, err
 		}
 	}

@@ -21,6 +21,7 @@ func TestCopyHealth(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(s.Close)
+	s.API = s.SyncAPI("1.4.2")
 	b := newHTTPPublisher(t.Context(), s)
 	t.Cleanup(b.Wait)
 	for _, healthy := range []bool{true, false, true} {
@@ -64,6 +65,7 @@ func TestApplicationOwnedRecord(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer s.Close()
+			s.API = s.SyncAPI("1.4.2")
 			service := nacostest.Service{Namespace: "public", Group: "g", Name: "s"}
 			record := nacostest.Instance{IP: "127.0.1.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Healthy: true, Ephemeral: true}
 			record.Enabled = !c.offline
