@@ -19,6 +19,7 @@ const (
 	noMemberUpdates = "not supported: nodes exchange their member information by gossip"
 	noPlugins       = "not supported: Java plugins cannot be loaded; see docs/migration.md for what replaces them"
 	noFetching      = "not supported: this server fetches no URL that a user supplies; send the tools in toolSpecification"
+	noMCPOverHTTP   = "not supported: Nactor serves MCP clients only over gRPC; use the gRPC transport (in Java, nacosAiTransportMode=grpc)"
 )
 
 // unsupportedRows returns the routes that are rejected.
@@ -59,6 +60,7 @@ func isPeerPath(path string) bool {
 func unsupportedArea(path string) string {
 	for _, area := range []struct{ prefix, why string }{
 		{"console/ai/mcp/importToolsFromMcp", noFetching}, {"console/ai/mcp/import", noFetching},
+		{"client/ai/mcp", noMCPOverHTTP},
 		{"client/ai", errdefs.NoAIRegistry}, {"admin/ai", errdefs.NoAIRegistry}, {"console/ai", errdefs.NoAIRegistry},
 		{"ai", errdefs.NoAIRegistry}, {"auth/visibility", errdefs.NoAIRegistry}, {"console/copilot", errdefs.NoAIRegistry},
 		{"console/plugin", noPlugins},

@@ -94,6 +94,7 @@ func TestRefusalsNameTheirRemedy(t *testing.T) {
 		want         string
 	}{
 		{"GET", "/v3/client/ai/prompt", 501, "keep a Nacos 3 server"},
+		{"POST", "/v3/client/ai/mcp/endpoints", 501, "use the gRPC transport"},
 		{"POST", "/v3/admin/ai/a2a", 501, "keep a Nacos 3 server"},
 		{"GET", "/v3/console/ai/mcp/importToolsFromMcp", 501, "toolSpecification"},
 		{"GET", "/v3/console/plugin", 501, "Java plugins"},
@@ -105,8 +106,8 @@ func TestRefusalsNameTheirRemedy(t *testing.T) {
 			t.Errorf("%s %s: %v", tt.method, tt.path, a)
 		}
 	}
-	if n := strings.Count(r.logs.String(), "refused a client"); n != 4 {
-		t.Errorf("%d lines for four reasons:\n%s", n, r.logs)
+	if n := strings.Count(r.logs.String(), "refused a client"); n != 5 {
+		t.Errorf("%d lines for five reasons:\n%s", n, r.logs)
 	}
 	withAdmin, _ := authRig(t, nil)
 	if a := withAdmin.send("POST", firstAdminPath+"?password=x", ""); a.code != 200 || !strings.Contains(a.body, `"code":409`) {
