@@ -30,7 +30,7 @@ func rootCommand() *cobra.Command {
 		Use:   "nactor",
 		Short: "A drop-in replacement for the Nacos server",
 		Long: `Nactor is a drop-in replacement for the Nacos server: service discovery and
-configuration management for Nacos 1.x and 2.x clients.
+configuration management for Nacos 1.x, 2.x and 3.x clients.
 
 "nactor server" runs a node. The other commands operate a server, which they find
 by its address (--server) or by its home directory (--home), the directory that
