@@ -314,7 +314,7 @@ func (s *SyncAPI) WriteInstance(ctx context.Context, method string, key naming.K
 func (s *SyncAPI) Beat(ctx context.Context, key naming.Key, in *naming.Instance) (known bool, err error) {
 	method, path, codeNotFound := http.MethodPut, "/v1/ns/instance/beat", 20404
 	query := InstanceParams(key, in, false)
-	if s.v3 {
+	if !s.version.Before(3, 2) { // it has no v1 API
 		method, path, codeNotFound = http.MethodPost, "/v3/client/ns/instance", 21003
 		maps.Copy(query, keyParams3(key.Namespace, key.Group, "serviceName", key.Name))
 		query.Set("heartBeat", "true")

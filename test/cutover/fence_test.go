@@ -97,7 +97,7 @@ func testStalledMemberCallsTheSwitchOff(c *cluster) {
 	check := c.unchanged(c.nodes...)
 	n := c.nodes[last]
 	_, resume := c.holdJava(n, func(*http.Request) bool { return strings.HasSuffix(tableOf(n), "_f") })
-	fail("Java", c.launchAll("replace", "--yes")...)
+	fail("its Java node does not respond", c.launchAll("replace", "--yes")...)
 	resume()
 	check()
 }

@@ -9,6 +9,7 @@ import (
 	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/migrate/bridge/services"
 	"nactor/internal/naming"
+	"nactor/internal/sys/wake"
 )
 
 const (
@@ -26,9 +27,10 @@ type drainCopier struct {
 	suspects map[registeredAt]suspect // owned by the pass
 	problem  atomic.Pointer[string]   // why the last read has failed, or nil
 
-	reading sync.Mutex // held by the call of copyAtOnce that reads for all others
-	mu      sync.Mutex
-	waiting map[naming.Key][]*naming.Instance // for the next such read
+	reading  sync.Mutex // held by the call of copyAtOnce that reads for all others
+	nextRead time.Time  // reading the registrations of Nacos is costly
+	mu       sync.Mutex
+	waiting  map[naming.Key][]*naming.Instance // for the next such read
 }
 
 // suspect is an offline instance that may have been drained.
@@ -97,6 +99,9 @@ func (c *drainCopier) copyAtOnce(ctx context.Context, key naming.Key, unprotecte
 
 	c.reading.Lock()
 	defer c.reading.Unlock()
+	if wake.Sleep(ctx, time.Until(c.nextRead)) != nil {
+		return
+	}
 	c.mu.Lock()
 	due := c.waiting
 	c.waiting = nil
@@ -105,6 +110,7 @@ func (c *drainCopier) copyAtOnce(ctx context.Context, key naming.Key, unprotecte
 		return
 	}
 	drains, _ := c.read(ctx, due)
+	c.nextRead = time.Now().Add(roundInterval)
 	for key, instances := range due {
 		for _, in := range instances {
 			if keptUntil, drained := drains[in]; drained {

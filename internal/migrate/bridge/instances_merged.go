@@ -40,7 +40,7 @@ func (w mergedWriter) track(ctx context.Context, part string, e *entry) {
 	case w.removed.IsZero() || w.local != nil:
 	case w.remote != nil: // with this base, the merge sees a local deletion
 		e.Base = merge.Base{Fields: instanceFields(w.remote)}
-	default:
+	case e.Sent == nil: // otherwise the remote may list it yet
 		w.endRemoval(ctx, w.key, part, w.removed)
 	}
 }

@@ -122,7 +122,7 @@ func (f *offlineSync) retain(namespace string, offline, unprotected map[naming.K
 
 // lookUp finds out at once whether instances that have left a list are offline. On a large remote the
 // next pass comes late, and their applications could stop, or register here as online, before it.
-func (s *session) lookUp(ctx context.Context, key naming.Key, unlisted []*naming.Instance) {
+func (s *session) lookUp(ctx context.Context, key naming.Key, unlisted []*naming.Instance, drains *drainCopier) {
 	ctx, cancel := context.WithTimeout(ctx, services.DrainGrace)
 	defer cancel()
 	var all []*naming.Instance
@@ -135,7 +135,7 @@ func (s *session) lookUp(ctx context.Context, key naming.Key, unlisted []*naming
 	}
 	view := s.cfg.Views.View(key)
 	if !s.settings.TakeOver {
-		s.syncer.offline.drains.copyAtOnce(ctx, key, services.Unprotected(view, all))
+		drains.copyAtOnce(ctx, key, services.Unprotected(view, all))
 		return
 	}
 	offline, _ := new(services.Offline).Mirrorable(view, all) // outdated overrides wait for the pass

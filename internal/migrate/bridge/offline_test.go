@@ -48,7 +48,7 @@ func TestLookUpOutlastsAFailure(t *testing.T) {
 		server:   server, recordSem: semaphore.NewWeighted(1), pending: map[naming.Key]*serviceUpdate{}, wake: wake.New(),
 	}
 	key := naming.Key{Namespace: "public", Group: "G", Name: "shop"}
-	s.lookUp(t.Context(), key, []*naming.Instance{{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT"}})
+	s.lookUp(t.Context(), key, []*naming.Instance{{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT"}}, nil)
 	if update := s.pending[key]; update == nil || len(update.offline) != 1 {
 		t.Errorf("got %+v, want the offline instance", update)
 	}
@@ -73,10 +73,9 @@ func TestDrainIsCopiedWhenItsInstanceLeavesTheList(t *testing.T) {
 		cfg:    Config{Views: oneView{view: &naming.View{DataModel: naming.V2}}, Registry: registry, Logger: slog.New(slog.DiscardHandler)},
 		server: server, recordSem: semaphore.NewWeighted(1),
 	}
-	s.syncer = newSyncer(s)
 	var rules services.Service
 	rules.Listed(1, []*naming.Instance{{IP: "127.0.0.1", Port: 1, Cluster: "DEFAULT"}, {IP: "127.0.0.1", Port: 2, Cluster: "DEFAULT"}})
-	s.lookUp(t.Context(), naming.Key{Namespace: "public", Group: "G", Name: "shop"}, rules.Listed(2, nil))
+	s.lookUp(t.Context(), naming.Key{Namespace: "public", Group: "G", Name: "shop"}, rules.Listed(2, nil), &drainCopier{session: s})
 	if got := registry.got; len(got) != 1 || got[0].Addr.Port != 1 || !got[0].Override.Offline() {
 		t.Errorf("got %+v, want only the operator's drain", got)
 	}

@@ -81,7 +81,8 @@ func (s *session) applyUpdate(ctx context.Context, key naming.Key, svc *service,
 	}
 	if update.listed && conn.up {
 		if unlisted := svc.rules.Listed(s.cfg.Clock.Now(), update.list); len(unlisted) > 0 && !s.server.OverHTTP {
-			s.wg.Go(func() { s.lookUp(ctx, key, unlisted) })
+			drains := &s.syncer.offline.drains // the syncer ends with the lead
+			s.wg.Go(func() { s.lookUp(ctx, key, unlisted, drains) })
 		}
 	}
 	svc.rules.FoundOffline(update.offline)

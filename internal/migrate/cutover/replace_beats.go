@@ -3,6 +3,8 @@ package cutover
 import (
 	"cmp"
 	"context"
+	"errors"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -20,7 +22,8 @@ import (
 // beatInterval leaves room within the shortest timeout that applications use, which is about 2 s.
 const beatInterval = time.Second
 
-// shortLived has the healthy instances of each service that could time out behind the fence.
+// shortLived has the healthy instances of each service that could time out behind the fence, and get
+// no heartbeats from the command yet.
 type shortLived map[naming.Key][]*naming.Instance
 
 // update applies a batch.
@@ -33,7 +36,7 @@ func (s shortLived) update(b *batch) {
 	}
 }
 
-// keepAlive sends heartbeats until stop is called, or the fence must have ended.
+// keepAlive takes all instances, and sends their heartbeats until stop is called, or the fence must have ended.
 func (s shortLived) keepAlive(ctx context.Context, java *nacosclient.SyncAPI) (stop func()) {
 	type instanceOf struct {
 		key      naming.Key
@@ -46,6 +49,7 @@ func (s shortLived) keepAlive(ctx context.Context, java *nacosclient.SyncAPI) (s
 			instances = append(instances, &instanceOf{key: key, in: in})
 		}
 	}
+	clear(s)
 	ctx, cancel := context.WithTimeout(ctx, 2*fenceLimit) // the decision extends the fence once
 	var sender sync.WaitGroup
 	sender.Go(func() {
@@ -55,8 +59,9 @@ func (s shortLived) keepAlive(ctx context.Context, java *nacosclient.SyncAPI) (s
 			round.SetLimit(connectionsBehindFence)
 			for _, i := range instances {
 				round.Go(func() error {
-					known, _ := java.Beat(ctx, i.key, i.in) // a Java that does not respond calls the switch off
-					i.rejected = !known
+					known, err := java.Beat(ctx, i.key, i.in)
+					status, _ := errors.AsType[*nacosclient.StatusError](err)
+					i.rejected = err == nil && !known || status != nil && status.Status == http.StatusBadRequest
 					return nil
 				})
 			}

@@ -35,10 +35,13 @@ func TestHeartbeatsBehindTheFence(t *testing.T) {
 			switch port {
 			case otherNode:
 				w.WriteHeader(http.StatusBadRequest)
+			case own:
+				if got[own] == 1 {
+					w.WriteHeader(http.StatusInternalServerError)
+				}
+				fmt.Fprint(w, `{"code":10200}`)
 			case connected:
 				fmt.Fprint(w, `{"code":20404}`)
-			default:
-				fmt.Fprint(w, `{"code":10200}`)
 			}
 			return true
 		})

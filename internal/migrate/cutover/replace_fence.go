@@ -25,6 +25,8 @@ const (
 	fenceLimit = 6 * time.Second
 	// fenceReserve is how long the fence must still hold after the last batch, for the decision to arrive.
 	fenceReserve = 500 * time.Millisecond
+	// probeTimeout ends before the fence, so that the error names the stalled node.
+	probeTimeout = 2500 * time.Millisecond
 
 	connectionsBehindFence = 16
 )
@@ -43,17 +45,17 @@ const (
 
 // fence keeps all but this command from the local Java node. Safe for concurrent use.
 type fence struct {
-	mu        sync.Mutex
-	tool      firewall.Tool
-	rule      firewall.Fence
-	until     time.Time // zero unless the rule may exist
-	stopBeats func()
+	mu    sync.Mutex
+	tool  firewall.Tool
+	rule  firewall.Fence
+	until time.Time // zero unless the rule may exist
+	stops []func()
 }
 
-func (f *fence) raise(tool firewall.Tool, rule firewall.Fence, stopBeats func()) error {
+func (f *fence) raise(tool firewall.Tool, rule firewall.Fence) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.tool, f.rule, f.stopBeats = tool, rule, stopBeats
+	f.tool, f.rule = tool, rule
 	until, err := tool.Raise(rule, fenceLimit)
 	f.until = cmp.Or(until, time.Now()) // after an error, a part of the rule may be left
 	return err
@@ -94,9 +96,18 @@ func (f *fence) lift() {
 	defer f.mu.Unlock()
 	if !f.until.IsZero() {
 		_ = f.tool.Remove(f.rule.Name)
-		f.stopBeats()
 		f.until = time.Time{}
 	}
+	for _, stop := range f.stops {
+		stop()
+	}
+}
+
+// onLift makes lift call a function, which must be idempotent.
+func (f *fence) onLift(stop func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.stops = append(f.stops, stop)
 }
 
 // fences reports whether Java is fenced. Configs need no fence, because both servers use one database.
@@ -123,12 +134,12 @@ func (r *replacement) updateFence(ctx context.Context, b *batch) error {
 	r.shortLived.update(b)
 	switch b.Fence {
 	case raiseFence:
-		// Java rejects a member's heartbeat for another node's instance. It would forward a client's into the fence.
-		asMember := r.java.WithHeader("User-Agent", "Nacos-Server:v"+r.version).SyncAPI(r.version)
 		r.pausedAt = time.Now()
-		return r.fence.raise(r.tool, r.fenceRule(), r.shortLived.keepAlive(context.WithoutCancel(ctx), asMember))
+		defer r.sendHeartbeats(ctx)
+		return r.fence.raise(r.tool, r.fenceRule())
 	case probeJava:
-		ctx, cancel := context.WithTimeout(ctx, fenceLimit)
+		r.sendHeartbeats(ctx)
+		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 		defer cancel()
 		if _, err := r.java.State(ctx); err != nil {
 			return fmt.Errorf("its Java node does not respond, and may hold writes that the copy lacks: %w", err)
@@ -137,6 +148,12 @@ func (r *replacement) updateFence(ctx context.Context, b *batch) error {
 		return r.fence.check(fenceReserve)
 	}
 	return nil
+}
+
+// sendHeartbeats sends them as a member. Java would forward a client's heartbeat to another node, into the fence.
+func (r *replacement) sendHeartbeats(ctx context.Context) {
+	asMember := r.java.WithHeader("User-Agent", "Nacos-Server:v"+r.version).SyncAPI(r.version)
+	r.fence.onLift(r.shortLived.keepAlive(context.WithoutCancel(ctx), asMember))
 }
 
 // clientBehindFence returns a client of the local Java node that the fence admits.

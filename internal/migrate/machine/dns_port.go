@@ -34,7 +34,7 @@ func (m *Machine) CheckDNSPort(ctx context.Context) error {
 	if err == nil || errno.Is(err, syscall.EADDRINUSE) && m.JavaProc.aloneHasUDP(net.ParseIP(c.BindAddress), c.Port) {
 		return nil
 	}
-	return fmt.Errorf("the new server cannot serve DNS: %w; free that port, or change %s or %s", err, settings.KeyDNSAddress, settings.KeyDNSPort)
+	return fmt.Errorf("cannot open the new server's DNS port: %w; set %s and %s to a free port that this user may open", err, settings.KeyDNSAddress, settings.KeyDNSPort)
 }
 
 // aloneHasUDP reports whether the process has a UDP socket at an address, and no other process shares it.

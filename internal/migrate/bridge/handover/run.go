@@ -13,7 +13,6 @@ import (
 	"net/http"
 	"net/url"
 
-	"nactor/internal/migrate/bridge/nacos"
 	"nactor/internal/nacosclient"
 	"nactor/internal/nacosclient/admin"
 	"nactor/internal/naming"
@@ -55,7 +54,7 @@ func Run(ctx context.Context, local *admin.Client, remote []*admin.Client, o Opt
 	h := handover{
 		Options: o,
 		nactor:  nactorCluster{client: local, connect: o.Connect, balancers: o.Balancers},
-		java:    javaCluster{nodes: nodes, api: remote[0].SyncAPI(nodes.Version), server: nacos.Of(remote[0].Client)},
+		java:    javaCluster{nodes: nodes, api: remote[0].SyncAPI(nodes.Version)},
 		expires: switches.HealthCheckEnabled,
 	}
 	left, err = h.run(ctx)
@@ -82,9 +81,8 @@ func warmUpHTTP(ctx context.Context, node *admin.Client) error {
 
 // javaCluster implements [destination]. It writes to the first node.
 type javaCluster struct {
-	nodes  *admin.NacosNodes
-	api    *nacosclient.SyncAPI
-	server *nacos.Server
+	nodes *admin.NacosNodes
+	api   *nacosclient.SyncAPI
 }
 
 func (j javaCluster) Registered(ctx context.Context) (nacosclient.Registered, error) {
@@ -92,7 +90,7 @@ func (j javaCluster) Registered(ctx context.Context) (nacosclient.Registered, er
 }
 
 func (j javaCluster) Beat(ctx context.Context, key naming.Key, in *naming.Instance) (bool, error) {
-	return j.server.API.Beat(ctx, key, in)
+	return j.api.Beat(ctx, key, in)
 }
 
 func (j javaCluster) WriteInstance(ctx context.Context, method string, key naming.Key, in *naming.Instance) error {
