@@ -7,7 +7,6 @@ import (
 	"nactor/internal/audit"
 	"nactor/internal/backup"
 	"nactor/internal/backup/server"
-	"nactor/internal/configs"
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
 	"nactor/internal/timeouts"
@@ -40,7 +39,7 @@ func (r *request) listContents() error {
 	}
 	r.note(audit.New("backup.read").With("kind", string(kind)).WithOptional("after", after).WithFlag("stale", stale))
 	from := r.backupServer()
-	from.InRollout = func(k configs.Key) bool { return r.s.cfg.Rollouts.OwnerOf(k) != "" }
+	from.InRollout = r.s.cfg.Rollouts.OwnsBeta
 	if err := r.checkConfigsReady(); err != nil {
 		if age := r.age(); !stale || !age.LastResort || age.LastChange.IsZero() { // an empty backup could replace a good one
 			return err

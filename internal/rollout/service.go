@@ -184,6 +184,9 @@ func (s *Service) OwnerOf(k configs.Key) string {
 	return ""
 }
 
+// OwnsBeta reports whether the beta release of a config belongs to a rollout.
+func (s *Service) OwnsBeta(k configs.Key) bool { return s.OwnerOf(k) != "" }
+
 // save replaces a record with its successor, and announces the change.
 func (s *Service) save(ctx context.Context, old, next Record) error {
 	if next.State == Withdrawing && old.State != Withdrawing {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"iter"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,6 +18,7 @@ import (
 	"nactor/internal/backup/server"
 	"nactor/internal/configs/center"
 	"nactor/internal/naming"
+	"nactor/internal/rollout"
 	"nactor/persistence/records"
 	"nactor/persistence/recovery"
 	"nactor/persistence/standalone"
@@ -73,7 +75,7 @@ func contentsServer(store *standalone.Store) (*server.Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	configs, err := center.New(center.Config{Store: store.Configurations()})
+	configService, err := center.New(center.Config{Store: store.Configurations()})
 	if err != nil {
 		return nil, err
 	}
@@ -84,12 +86,14 @@ func contentsServer(store *standalone.Store) (*server.Server, error) {
 		}
 		views.Load(saved)
 	}
+	rollouts := rollout.New(rollout.Config{Logger: slog.Default(), Documents: store, Configs: configService})
 	return &server.Server{
 		Reader:    views,
 		Settings:  settings,
-		Configs:   configs,
+		Configs:   configService,
 		Access:    access.New(access.Config{Store: accounts}),
 		NoClients: true,
+		InRollout: rollouts.OwnsBeta,
 	}, nil
 }
 
