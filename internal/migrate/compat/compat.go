@@ -1,6 +1,6 @@
 // Package compat names what a Nacos installation uses that does not work in Nactor. [Home] looks at
 // its files, and [Contents] at its data. The server's log, doctor, preflight, import
-// and bridge all report these findings. None of them stops a migration.
+// and bridge all report these findings. They stop only a cutover, unless it is forced.
 package compat
 
 import (

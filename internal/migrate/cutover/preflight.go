@@ -5,21 +5,42 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 
 	"nactor/internal/finding"
 	"nactor/internal/migrate/machine"
 	"nactor/internal/settings"
 )
 
-// Preflight makes the checks of [Replace] that concern a machine, and changes nothing.
-func Preflight(ctx context.Context, m *machine.Machine) []finding.Finding {
+// Preflight makes the checks of [Replace] that concern a machine, and changes nothing. unsupported
+// is what [Options.Unsupported] has found, which the caller reports.
+func Preflight(ctx context.Context, m *machine.Machine, unsupported []finding.Finding) []finding.Finding {
 	if err := checkMethod(ctx, m); err != nil {
 		return []finding.Finding{{Check: "method", Level: finding.Blocker, Found: err.Error()}}
 	}
 	r := &replacement{}
 	r.Machine = m
 	r.Firewall = true
-	return m.Preflight(ctx, slices.Insert(r.checks(), 0, machine.Check{Name: "members", Run: r.fetchMembers}))
+	findings := m.Preflight(ctx, slices.Insert(r.checks(), 0, machine.Check{Name: "members", Run: r.fetchMembers}))
+	var checks []string
+	for _, f := range needingForce(unsupported) {
+		checks = append(checks, strconv.Quote(f.Check))
+	}
+	if len(checks) == 0 {
+		return findings
+	}
+	slices.Sort(checks)
+	return append(findings, finding.Finding{
+		Check: "features", Level: finding.Blocker,
+		Found:  "nactor upgrade replace would refuse to run, because of the findings " + strings.Join(slices.Compact(checks), ", "),
+		Advice: "follow their advice, or run nactor upgrade replace with --force to do without those features",
+	})
+}
+
+// needingForce returns the findings about Java's features that stop a replacement without --force.
+func needingForce(unsupported []finding.Finding) []finding.Finding {
+	return slices.DeleteFunc(slices.Clone(unsupported), func(f finding.Finding) bool { return f.Level == finding.OK })
 }
 
 // checks are the conditions of a replacement, apart from the features that Java uses.

@@ -5,11 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"nactor/internal/events"
-	"nactor/internal/finding"
 	"nactor/internal/migrate/compat"
 	"nactor/internal/migrate/copies"
 	"nactor/internal/migrate/machine"
@@ -114,7 +112,7 @@ func (r *replacement) check(ctx context.Context) (string, error) {
 	if err := machine.RunChecks(ctx, r.checks()); err != nil {
 		return "", err
 	}
-	findings := slices.DeleteFunc(r.findUnsupported(ctx), func(f compat.Finding) bool { return f.Level == finding.OK })
+	findings := needingForce(r.findUnsupported(ctx))
 	if len(findings) > 0 && ctx.Err() == nil {
 		fmt.Fprintln(r.Out)
 		_ = r.Env.PrintFindings(r.Out, findings) // the command survives a closed output

@@ -84,8 +84,9 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 				return fmt.Errorf("cannot get the member list from a Java node: %w", err)
 			}
 			ctx := progress.Sample(cmd.Context(), 3*time.Second, func(s progress.Status) { fmt.Fprintln(cmd.ErrOrStderr(), s) })
+			unsupported := checkUnsupported(ctx, client.Catalog(server), local.properties)
 			findings := slices.Concat(javanodes.Preflight(ctx, client, members), javanodes.CheckSource(ctx, client, members, local.cfg != nil),
-				local.findings, checkMachine(ctx, client, local), checkUnsupported(ctx, client.Catalog(server), local.properties))
+				local.findings, unsupported, checkMachine(ctx, client, local, unsupported))
 			findings = cli.NameServer(findings, api.ServerName(server+client.ContextPath))
 			if asJSON {
 				body, err := json.Marshal(findings)

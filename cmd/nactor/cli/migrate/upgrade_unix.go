@@ -219,7 +219,7 @@ func promptSwitch(cmd *cobra.Command) <-chan string {
 }
 
 // checkMachine makes the checks of nactor upgrade replace on a home.
-func checkMachine(ctx context.Context, client *distro.Client, h inspectedHome) []finding.Finding {
+func checkMachine(ctx context.Context, client *distro.Client, h inspectedHome, unsupported []finding.Finding) []finding.Finding {
 	if h.dir == "" {
 		return nil
 	}
@@ -231,7 +231,7 @@ func checkMachine(ctx context.Context, client *distro.Client, h inspectedHome) [
 	}
 	m := machine.OpenToInspect(machine.Options{Home: h.dir, Client: client, Out: io.Discard, Env: ReplaceEnv}, h.java)
 	if rolling.RunsLaterNacos(ctx, m) {
-		return cutover.Preflight(ctx, m)
+		return cutover.Preflight(ctx, m, unsupported)
 	}
 	return rolling.Preflight(ctx, m)
 }

@@ -43,7 +43,9 @@ func unsupportedCommand(use, short string) *cobra.Command {
 	}
 }
 
-func checkMachine(context.Context, *distro.Client, inspectedHome) []finding.Finding { return nil }
+func checkMachine(context.Context, *distro.Client, inspectedHome, []finding.Finding) []finding.Finding {
+	return nil
+}
 
 // SucceedJava does nothing, because Java nodes cannot be detected on Windows.
 func SucceedJava(context.Context, *settings.Config, func(string)) error { return nil }
