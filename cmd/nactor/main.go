@@ -35,9 +35,11 @@ configuration management for Nacos 1.x, 2.x and 3.x clients.
 "nactor server" runs a node. The other commands operate a server, which they find
 by its address (--server) or by its home directory (--home), the directory that
 contains conf, data and logs. Without either, they use the default home of
-"nactor server" or, if that is not a home, the one of the deb or rpm package.
+"nactor server". If that directory is not a home, they use the home of the deb or
+rpm package.
 
-With --json, members, actors and bridge wrap their result in "data", as the API does.
+With --json, the commands members, actors and bridge wrap their result in "data", as
+the API does.
 
 Some messages refer to pages in docs/. That directory is in the home directory
 (archive, container image), /usr/share/doc/nactor (deb, rpm),
@@ -45,9 +47,9 @@ PREFIX/share/doc/nactor (make install) or the source tree.
 
 Environment variables:
   NACTOR_TOKEN          access token to use instead of the one saved by nactor login
-  NACTOR_USER           user as which each command logs in by itself, as in cron jobs
-  NACTOR_PASSWORD       password for that, for nactor login, or of a new user
-  NACTOR_PASSWORD_FILE  file with the password to log in with
+  NACTOR_USER           user that each command logs in as automatically, for scripts
+  NACTOR_PASSWORD       password for NACTOR_USER, for nactor login, or for a new user
+  NACTOR_PASSWORD_FILE  file with the password for NACTOR_USER or for nactor login
 
 ` + exit.Help,
 		Example: `  nactor server -m standalone   # start a standalone server on port 8848

@@ -84,6 +84,6 @@ func addVersionFlag(root *cobra.Command) {
 }
 
 func versionLine() string {
-	return fmt.Sprintf("nactor %s (speaks as Nacos %s), commit %s, %s %s/%s",
+	return fmt.Sprintf("nactor %s (reports Nacos %s to clients), commit %s, %s %s/%s",
 		version, settings.NacosVersion, commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 }

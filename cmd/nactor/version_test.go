@@ -23,7 +23,7 @@ func TestVersion(t *testing.T) {
 		t.Fatalf("version.go has %s and VERSION has %s: change both", version, want)
 	}
 	for _, args := range []string{"version", "--version", "-v", "-v members", "--version server"} {
-		if code, stdout, _ := runCLI(strings.Fields(args)...); code != 0 || !strings.HasPrefix(stdout, "nactor "+want+" (speaks as Nacos 2.") {
+		if code, stdout, _ := runCLI(strings.Fields(args)...); code != 0 || !strings.HasPrefix(stdout, "nactor "+want+" (reports Nacos 2.") {
 			t.Errorf("%s: exit %d: %s", args, code, stdout)
 		}
 	}

@@ -62,7 +62,7 @@ func dnsKeys(c *Config) []Key {
 		{
 			Name: "nacos.naming.dns.default-group", Default: naming.DefaultGroup,
 			field:       into(&d.DefaultGroup, verbatim),
-			Description: "The group of a name that has none, such as `orders.nacos`.",
+			Description: "The group that applies to a DNS name without a group, such as `orders.nacos`.",
 		},
 		{
 			Name: "nacos.naming.dns.ttl", Default: "5",

@@ -40,8 +40,9 @@ func namingKeys(c *Config) []Key {
 		},
 		{
 			Name: "nacos.naming.push.pushTaskDelay", Default: "500",
-			field:       into(&c.PushDelay, millis),
-			Description: "How long changes of a service are batched after a push, and how long a list that has lost most of its instances waits, in ms.",
+			field: into(&c.PushDelay, millis),
+			Description: "How long further changes of a service are batched after a push, in ms. " +
+				"A push also waits this long if the service has lost more than half of its available instances.",
 		},
 		{
 			Name:  "nactor.push.trusted-networks",
@@ -73,7 +74,7 @@ func clusterKeys(c *Config) []Key {
 		{
 			Name: keyLookup,
 			Description: "`address-server`: get the member list from the [address server](cluster-reference.md#address-server). " +
-				"`file`: do not. Empty: use it if there is no other member list.",
+				"`file`: never use the address server. Empty: use the address server if there is no other member list.",
 		},
 		{Name: keyAddressDomain, Description: "Host of the address server. There is no default."},
 		{Name: keyAddressPort, Default: "8080", Description: "Port of the address server."},
@@ -100,7 +101,8 @@ func clusterKeys(c *Config) []Key {
 		{
 			Name: "nactor.cluster.min-voters", Default: "0",
 			field: into(&c.MinVoters, integer(0, maxExpect)),
-			Description: "A node that stops keeps its vote if fewer voters would [remain](clustering.md#add-or-remove-nodes). " +
+			Description: "Minimum number of raft voters. " +
+				"A node that is stopped stays a voter if fewer voters than this would [remain](clustering.md#add-or-remove-nodes). " +
 				"0: the value of `--bootstrap-expect`.",
 		},
 		{
@@ -124,7 +126,7 @@ func clusterKeys(c *Config) []Key {
 		{
 			Name: "nactor.store.dead-server-timeout", Default: "600000",
 			field:       into(&c.DeadServerTimeout, millis),
-			Description: "A dead node is removed from the raft group after this time, in ms, if three others remain.",
+			Description: "A dead node is removed from the raft group after this time, in ms, if three other voters remain.",
 		},
 	}
 }
@@ -141,8 +143,8 @@ func upgradeKeys(c *Config) []Key {
 		{
 			Name: "nacos.core.support.upgrade.from.1x", Default: "true",
 			field: into(&c.UpgradeFrom1X, boolean),
-			Description: "false on all nodes: a new cluster starts in 2.0 mode, without double write, and rejects 1.X " +
-				"nodes. If other nodes have true, a node with false stays unready and reports why.",
+			Description: "false on all nodes: a new cluster starts in 2.0 mode, without double write, and rejects 1.x " +
+				"nodes. A node on which this is false stays unready while it is true on other nodes, and reports why.",
 		},
 		{
 			Name: "nactor.upgrade.check-interval", Default: "5000",

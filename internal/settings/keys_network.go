@@ -56,13 +56,14 @@ func networkKeys(c *Config) []Key {
 			Name:  keyConsolePort,
 			field: into(&c.ConsolePort, integer(1, 65535)),
 			Description: "A second HTTP port that serves `/v3/console` and `/v3/auth`, as port 8080 of Nacos 3 does. " +
-				"Empty: none, or [only its health probes](installation.md#replace-nacoss-image).",
+				"Empty: no second port, except in place of Nacos's image, where port 8080 serves " +
+				"[only the health probes](installation.md#replace-nacoss-image).",
 		},
 		{Name: keyDeployment, Default: "merged", Description: "`server`: do not serve the web console."},
 		{
 			Name: keyExposed, Default: "*",
-			Description: "`/actuator/prometheus` is served only if this list has `prometheus` or `*`. A " +
-				"`management.server.port` of its own also turns it off.",
+			Description: "`/actuator/prometheus` is served only if this list has `prometheus` or `*`. Setting a " +
+				"separate `management.server.port` also turns it off.",
 		},
 		{
 			Name:        keyHidden,
@@ -71,7 +72,7 @@ func networkKeys(c *Config) []Key {
 		{
 			Name: keyIP,
 			Description: "IP address or host name that this node advertises to other nodes. Empty: this machine's entry in " +
-				"the member list, or its address on the route to `--join`, or else its first non-loopback address.",
+				"the member list, else the address from which it reaches the node in `--join`, else its first non-loopback address.",
 		},
 		{
 			Name:        keyServerIP,
@@ -92,14 +93,14 @@ func networkKeys(c *Config) []Key {
 		{Name: keySiteLocal, Default: "false", Description: "true: advertise only a private address."},
 		{
 			Name: keyHTTPMaxConns, Default: "20000",
-			Description: "Maximum open HTTP connections. Further ones are rejected.",
+			Description: "Maximum open HTTP connections. Further connections are rejected.",
 		},
 		{
 			Name: keyHTTPMaxPerIP, Default: "10000",
 			Description: "Maximum open HTTP connections per IP address. Raise it behind a load balancer that hides client " +
 				"addresses.",
 		},
-		{Name: keyTomcatMaxConns, Description: "Raises the defaults of both limits on HTTP connections."},
+		{Name: keyTomcatMaxConns, Description: "Raises the defaults of `nactor.http.max-connections` and `nactor.http.max-connections-per-ip`."},
 		{
 			Name: keyMaxHeader, Default: "512KB",
 			Description: "Maximum size of the URL and headers of a request. Can only be raised. Also as " +
@@ -107,8 +108,8 @@ func networkKeys(c *Config) []Key {
 		},
 		{
 			Name: keyMaxBody, Default: "2MB",
-			Description: "Maximum size of a request body; three times as much for configs. Can only be raised. Also as " +
-				"`spring.servlet.multipart.max-file-size`.",
+			Description: "Maximum size of a request body. Config requests may be three times as large. Can only be raised. " +
+				"Also as `spring.servlet.multipart.max-file-size`.",
 		},
 		{
 			Name: keyMaxContent, Default: strconv.Itoa(configs.MaxContent),

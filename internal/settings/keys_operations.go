@@ -32,13 +32,13 @@ func rolloutKeys(c *Config) []Key {
 			Name:  "nactor.rollout.prometheus.url",
 			field: into(&c.PrometheusURL, httpURL),
 			Description: "The Prometheus that evaluates the queries of rollouts, such as `http://prometheus:9090`. " +
-				"It may have a user and password. Set it on all nodes.",
+				"The URL may include a user and a password. Set it on all nodes.",
 		},
 		{
 			Name: "nactor.rollout.prometheus.allow-writers", Default: "false",
 			field: into(&c.PrometheusForWriters, boolean),
-			Description: "true: whoever may write a config may use a query in its rollouts, and so test any metric. " +
-				"false: only administrators.",
+			Description: "true: any user who may write a config may use a Prometheus query in its rollouts, and can thereby " +
+				"probe any metric. false: only administrators may use queries.",
 		},
 	}
 }
@@ -57,20 +57,24 @@ func webhookKeys(c *Config) []Key {
 		{
 			Name: keyWebhookURL,
 			Description: "URL of a [webhook](webhooks.md), the same on all nodes. For more targets, append `.1` to `.9` to " +
-				"this and the next four names.",
+				"the names of this setting and the next four settings.",
 		},
 		{
 			Name:        keyWebhookFormat,
 			Description: "`json`, `slack`, `dingtalk`, `feishu` or `wecom`. Empty: the provider that the URL belongs to, or else `json`.",
 		},
-		{Name: keyWebhookSecret, Description: "Key that signs the messages: your own for `json`, or that of the robot."},
 		{
-			Name:        keyWebhookKinds,
-			Description: "Comma-separated kinds to send, such as `node.lost`, or `service` for both of that family. Empty: all.",
+			Name:        keyWebhookSecret,
+			Description: "Key that signs the messages. For `json`, choose your own key. For a chat provider, use the signing key of its bot.",
+		},
+		{
+			Name: keyWebhookKinds,
+			Description: "Comma-separated kinds of messages to send, such as `node.lost`, " +
+				"or a prefix such as `service` for all `service.*` kinds. Empty: all.",
 		},
 		{
 			Name:        keyWebhookNamespaces,
-			Description: "Comma-separated IDs or names of the namespaces to report on; `public` for the default one. Empty: all.",
+			Description: "Comma-separated IDs or names of the namespaces to report on; `public` for the default namespace. Empty: all.",
 		},
 		{
 			Name: keyWebhookConsoleURL,
@@ -79,8 +83,9 @@ func webhookKeys(c *Config) []Key {
 		},
 		{
 			Name: "nactor.webhook.unavailable-delay", Default: "30000",
-			field:       into(&c.WebhookDelay, millisAtLeast(1000)),
-			Description: "How long a service must have no available instance before that is reported, in ms; at least 1000.",
+			field: into(&c.WebhookDelay, millisAtLeast(1000)),
+			Description: "How long a service must have no available instance (healthy, online and with a weight above 0) " +
+				"before a webhook reports it, in ms; at least 1000.",
 		},
 	}
 }

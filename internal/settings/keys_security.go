@@ -47,13 +47,13 @@ func authKeys(c *Config) []Key {
 		{
 			Name: keyAuth, Default: "false",
 			Description: "true: require [authentication](authentication.md). Unset: [serve only private networks](authentication.md#protected-mode). " +
-				"A variable cannot turn off what the file turns on.",
+				"If the file turns authentication on, an environment variable cannot turn it off.",
 		},
 		{
 			Name: keyAdminAuth, Default: "false",
-			Description: "true: like `nactor.auth.protect-management`. false, if set explicitly beside that: leave `/v3/admin` open.",
+			Description: "true: like `nactor.auth.protect-management`. An explicit false leaves `/v3/admin` open while another setting protects management.",
 		},
-		{Name: keyConsoleAuth, Default: "false", Description: "The same for `/v3/console`."},
+		{Name: keyConsoleAuth, Default: "false", Description: "Like `nacos.core.auth.admin.enabled`, for `/v3/console`."},
 		{
 			Name: KeyManagementAuth, Default: "false",
 			Description: "true: require a login for [the console and the management APIs](authentication.md#protect-only-management), " +
@@ -71,13 +71,13 @@ func authKeys(c *Config) []Key {
 		},
 		{
 			Name: keyTokenSecret20,
-			Description: "Name of the token key before Nacos 2.1. If both are set, this one is the key of the cluster's " +
-				"Java nodes.",
+			Description: "Name of the token key before Nacos 2.1. If both names are set, this setting holds the key of " +
+				"the cluster's Java nodes.",
 		},
 		{
 			Name: keyOwnTokenSecret,
-			Description: "Token key that takes precedence over both. Java ignores it, so it can be added while Nacos 2.1 or later " +
-				"still runs with a public key.",
+			Description: "Token key that takes precedence over both of Nacos's token key settings. Nacos ignores it, so you can " +
+				"add it while Nacos 2.1 or later still runs with a publicly known key.",
 		},
 		{Name: keyTokenTTL, Default: defaultTokenTTL, Description: "Token lifetime, in seconds."},
 		{
@@ -100,8 +100,9 @@ func authKeys(c *Config) []Key {
 				"off. `none`: no address. Unset: on Linux, only root and the server's user are trusted.",
 		},
 		{
-			Name:        keyTrustedHosts,
-			Description: "Host names that those addresses, and browsers on the server's machine, may use in the URL, beside `localhost` and IP addresses.",
+			Name: keyTrustedHosts,
+			Description: "Host names, besides `localhost` and IP addresses, that callers in `nactor.auth.trusted-networks` " +
+				"and browsers on the server's machine may use in the URL.",
 		},
 		{
 			Name: keyLDAPURL, Default: "ldap://localhost:389",
@@ -121,22 +122,22 @@ func authKeys(c *Config) []Key {
 		{
 			Name: keyLDAPCA,
 			Description: "PEM file with the CAs that the LDAP server's certificate is verified against. Empty: the " +
-				"system's.",
+				"system's CAs.",
 		},
 		{Name: keyOIDCIssuer, Description: "Issuer of the OpenID Connect provider, exactly as in its tokens."},
 		{Name: keyOIDCClientID, Description: "ID under which this server is registered with the provider."},
-		{Name: keyOIDCSecret, Description: "Secret of that client. Empty for a public client."},
+		{Name: keyOIDCSecret, Description: "Client secret that belongs to the client ID. Empty for a public client."},
 		{Name: keyOIDCScope, Default: "openid profile email", Description: "Scopes that a login requests."},
 		{
 			Name: keyOIDCUsername, Default: "preferred_username",
-			Description: "Claim with the display name. Without it: `preferred_username`, `email` or `sub`.",
+			Description: "Claim with the display name. If a token lacks that claim: `preferred_username`, `email` or `sub`.",
 		},
 		{
 			Name: keyOIDCRoles, Default: oidc.DefaultRolesClaim,
 			Description: "Claim with the roles, or a dotted path to it. The default falls back to `realm_access.roles`, " +
 				"the client's roles in `resource_access`, and `groups`.",
 		},
-		{Name: keyOIDCAdminRole, Default: "nacos-admin", Description: "Claimed role that makes an administrator."},
+		{Name: keyOIDCAdminRole, Default: "nacos-admin", Description: "Role in the roles claim that makes a user an administrator."},
 		{
 			Name: keyOIDCKeysTTL, Default: "3600",
 			Description: "How long the provider's keys are cached. A new key is fetched at once.",
@@ -197,7 +198,7 @@ func tlsKeys(c *Config) []Key {
 		{Name: keySSLAlias, Description: "Alias of the key, if the key store has several."},
 		{
 			Name:        keySSLKeyPassword,
-			Description: "Password of the key in the key store. Empty: that of the key store.",
+			Description: "Password of the key in the key store. Empty: the password of the key store.",
 		},
 		{
 			Name: keySSLBundle,
@@ -218,8 +219,8 @@ func tlsKeys(c *Config) []Key {
 		{Name: keySSLProtocols, Description: "`TLSv1.2` or `TLSv1.3`. Empty: both."},
 		{
 			Name: keySSLCiphers,
-			Description: "Comma-separated cipher suites, by IANA or OpenSSL name. Those of TLS 1.3 are offered together or " +
-				"not at all. Empty: Go's defaults.",
+			Description: "Comma-separated cipher suites, by IANA or OpenSSL name. Either all suites of TLS 1.3 are " +
+				"offered, or none. Empty: Go's defaults.",
 		},
 		{
 			Name: keySSLPlain, Default: "false",

@@ -47,10 +47,10 @@ func storageKeys(c *Config) []Key {
 			Description: "JDBC URL, as in Nacos: `jdbc:mysql://10.0.0.9:3306/nacos?useSSL=false`. For several servers, use " +
 				"`db.url.0`, `db.url.1`, …",
 		},
-		{Name: keyDBUser, Description: "Database user. Use `db.user.1`, … for servers with a different one."},
+		{Name: keyDBUser, Description: "Database user. Use `db.user.1`, … for servers with a different user."},
 		{
 			Name:        keyDBPassword,
-			Description: "Database password. Use `db.password.1`, … for servers with a different one.",
+			Description: "Database password. Use `db.password.1`, … for servers with a different password.",
 		},
 		{Name: keyDBPoolTimeout, Default: "3000", Description: "Database connect timeout, in ms."},
 		{Name: keyDBPoolMax, Default: "20", Description: "Maximum size of the database connection pool."},
@@ -92,13 +92,13 @@ func storageKeys(c *Config) []Key {
 		},
 		{
 			Name: keyLimits,
-			Description: "true: enforce the capacity limits of `/v1/cs/capacity`. Empty: enforced with embedded storage, " +
-				"but not with a database, where Nacos has written limits that it never enforced.",
+			Description: "true: enforce the capacity limits of `/v1/cs/capacity`. Empty: enforce them only with embedded storage, " +
+				"because a database can contain limits that Nacos has written but never enforced.",
 		},
 		{
 			Name: "nactor.events.max-size", Default: "256MB",
 			field:       into(&c.EventsMaxSize, size),
-			Description: "Disk space for the timeline of events on each node. 0 keeps none.",
+			Description: "Disk space for the timeline of events on each node. 0: keep no events.",
 		},
 		{
 			Name: "nactor.events.retention-days", Default: "30",

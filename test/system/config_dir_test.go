@@ -221,7 +221,7 @@ func TestConfigsAsCode(t *testing.T) {
 		}
 		d.publish("G", "a", "1", "") // a rollback to the pulled content is another version
 		d.write("G/b", "2")
-		d.run("apply DIR", 8, "undoes a hotfix", "to lose them\nG/a\n")
+		d.run("apply DIR", 8, "undoes a hotfix", "to overwrite them\nG/a\n")
 		d.run("get b -g G --json", 0, md5Of("1"))
 		d.run("apply DIR --force", 0, "applied: update G/a")
 
@@ -235,7 +235,7 @@ func TestConfigsAsCode(t *testing.T) {
 
 		d.publish("G", "new", "theirs", "")
 		noError(t, os.Remove(filepath.Join(d.dir, "G/c")))
-		d.run("apply DIR --prune", 8, "to lose them\nG/new\n")
+		d.run("apply DIR --prune", 8, "to overwrite them\nG/new\n")
 	})
 
 	t.Run("pull-through-old-node", func(t *testing.T) {

@@ -51,18 +51,19 @@ The default mode is cluster, as in Nacos. With -p embedded, the server starts
 standalone if no cluster is configured. Embedded storage keeps configs, users and
 namespaces on the nodes; external storage keeps them in the database set by db.url.
 
-The default home directory is the one that contains target/nactor if the binary is
-installed that way, and otherwise the current directory.
+If the binary is installed as DIR/target/nactor, the default home directory is DIR.
+Otherwise it is the current directory.
 
 Settings are read from these sources; later ones override earlier ones:
 conf/application.properties, environment variables, --set, other flags.
 See docs/settings.md for all settings. The port is the setting server.port (8848).
 
 A new cluster needs the same member list on every node, or the same --join and
---bootstrap-expect. The flags can stay: a node joins the cluster once it exists.
+--bootstrap-expect. You can keep these flags for later starts: if the cluster already
+exists, the node joins it.
 
---replace-node acts only on data that is damaged, is that of a removed member, or
-belongs to another cluster. A healthy member keeps its data, so the flag can stay.
+--replace-node acts only on data that is damaged, or that belongs to a removed member or
+to another cluster. A healthy member keeps its data, so you can keep this flag too.
 
 ` + exit.ServerHelp,
 		Example: `  # Start a standalone server

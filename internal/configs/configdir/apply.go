@@ -53,7 +53,7 @@ func (p *Plan) CheckHotfixes() error {
 		return nil
 	}
 	return conflict("nothing was applied, because these configs were published on the server, and not from a directory: "+
-		"pull or copy those changes into the files, or add --plan %s to lose them\n%s", p.ID, strings.Join(names, "\n"))
+		"pull or copy those changes into the files, or add --plan %s to overwrite them\n%s", p.ID, strings.Join(names, "\n"))
 }
 
 // Adopt marks the direct versions that equal their files as applied, so that the next edit of such a

@@ -35,16 +35,19 @@ func ActorsCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "actors [identity]",
 		Short: "List or inspect the actors of a cluster",
-		Long: `Lists the actors of a running cluster or, given an identity, shows one in detail.
-A part of an identity lists its matches. Inspecting an actor does not activate it.
---sort takes a second to measure RATE: the requests that reach a service's owner,
-including the heartbeats that bypass its grain, or the messages of a client.
+		Long: `Lists the actors of a running cluster. With an identity, it shows that actor in detail,
+and with a part of an identity, it lists the actors that match. An idle actor is
+passivated (unloaded), and inspecting it does not activate it.
+
+--sort takes a second to measure the column RATE. For a service, RATE counts the
+requests, including heartbeats, that reach the node that hosts its actor. For a
+client, RATE counts its messages.
 
 The kinds of actors:
-  service  a service, in both data models (identity: namespace@@group@@service)
+  service  a service, in the 1.x and 2.0 data models (identity: namespace@@group@@service)
   client   a connected 2.x client
   upgrade  the upgrade coordinator (identity: cluster)
-  rollout  the driver of config rollouts, while one is active (identity: rollouts)`,
+  rollout  the driver of config rollouts, while a rollout is active (identity: rollouts)`,
 		Example: `  # Watch the busiest actors, as with top
   nactor actors --sort rate --watch
 
@@ -89,7 +92,7 @@ The kinds of actors:
 	f.StringVar(&o.filter.State, "state", "", "filter by `state`: active or passivated")
 	f.StringVar(&o.filter.Node, "node", "", "filter by node, as `host:port`")
 	f.StringVar(&o.filter.NamePart, "name", "", "filter by identities that contain `text`")
-	f.StringVar(&o.filter.Sort, "sort", "", "sort by `column`, the greatest first: "+strings.Join(sorts, ", "))
+	f.StringVar(&o.filter.Sort, "sort", "", "sort by `column`, in descending order: "+strings.Join(sorts, ", "))
 	f.IntVar(&o.page, "page", 1, "page number")
 	f.IntVar(&o.size, "size", 50, "actors per page")
 	f.BoolVar(&o.asJSON, "json", false, "print the response as JSON")

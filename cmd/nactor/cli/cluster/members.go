@@ -27,9 +27,9 @@ func MembersCommand() *cobra.Command {
   READY TO UPGRADE  whether it is ready to switch to 2.0; - if not applicable
   STORE             its raft role: leader or follower
   HEARD             when it was last known to be alive
-  NACTOR            its Nactor version; - for a Java node or one not seen yet
+  NACTOR            its Nactor version; - for a Java node, or a node not seen yet
   REMOTE            whether it is marked with nactor.cluster.remote
-  RTT               the round trip from the queried node; - if it is not known`,
+  RTT               the round-trip time from the queried node; - if it is not known`,
 		Example: `  nactor members --server 10.0.0.1:8848`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

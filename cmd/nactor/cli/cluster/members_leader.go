@@ -13,9 +13,10 @@ func transferLeaderCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "transfer-leader ip:port|id",
 		Short: "Make a node the raft leader",
-		Long: `Moves the raft leadership to a node, and returns once it leads. Persistent writes
-wait meanwhile. The node must be a ready voter, and may be remote only if no other
-node can lead. It leads until the next election.`,
+		Long: `Moves the raft leadership to a node, and returns once that node leads. Persistent writes
+wait meanwhile. The node must be ready, and a voting member of the raft group. A node that
+is marked with nactor.cluster.remote is accepted only if no other node can lead. The node
+leads until the next election.`,
 		Example: `  nactor members transfer-leader 10.0.0.2:8848`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

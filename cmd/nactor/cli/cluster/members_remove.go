@@ -20,12 +20,14 @@ func removeMemberCommand() *cobra.Command {
 		Short: "Permanently remove a dead node from the cluster",
 		Long: `Removes a node that will never come back, so that the other nodes and the upgrade
 stop waiting for it. The request is rejected while the node is alive, or while too
-few other nodes respond. Then start a node with an empty home at its address, or
-delete it from the member lists: conf/cluster.conf, nacos.member.list or -c. It shows
-as DOWN until it is replaced, or the others restart.
+few other nodes respond.
 
-To shrink a cluster from two nodes to one, keep both running, because one of two is
-not a quorum. Send the request to the node being removed with --server; it then exits.
+Afterwards, start a new node with an empty home at the same address, or delete the address
+from the member lists: conf/cluster.conf, nacos.member.list or -c. The removed node is
+listed as DOWN until it is replaced, or the other nodes restart.
+
+To shrink a cluster from two nodes to one, keep both nodes running, because one node of
+two is not a quorum. Point --server at the node that you remove. That node then exits.
 
 A removed node cannot rejoin with its data. Start it with --replace-node to join as
 a new node.`,

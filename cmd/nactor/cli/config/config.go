@@ -169,8 +169,9 @@ func configGetCommand() *cobra.Command {
 	return s.Command(&cobra.Command{
 		Use:   "get DATA_ID",
 		Short: "Print the content of a config",
-		Long: `Prints the content of a config unchanged; only a terminal gets control characters escaped.
-With --json, it also prints the type and the MD5 for --cas. Exits with 7 if it does not exist.`,
+		Long: `Prints the content of a config unchanged. Control characters are escaped only on a terminal.
+With --json, it also prints the type, and the MD5 that --cas takes in other commands.
+Exits with 7 if the config does not exist.`,
 		Example: `  nactor config get orders.yaml -g SHOP > orders.yaml`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -194,8 +195,8 @@ func configPutCommand() *cobra.Command {
 		Use:        "put DATA_ID [FILE]",
 		SuggestFor: []string{"set", "publish"},
 		Short:      "Publish a config from a file or standard input",
-		Long: `Publishes FILE, or standard input if FILE is missing or "-". Content with a syntax
-error is rejected unless --force is given, and so is a change to a config that only
+		Long: `Publishes FILE, or standard input if FILE is missing or "-". Without --force, the
+command rejects content with a syntax error, and a change to an encrypted config that only
 clients can decrypt. Exits with 8 if --cas does not match.`,
 		Example: `  nactor config put orders.yaml ./orders.yaml -g SHOP
 
@@ -239,7 +240,7 @@ clients can decrypt. Exits with 8 if --cas does not match.`,
 		},
 	})
 	f := c.Flags()
-	f.StringVar(&cas, "cas", "", "publish only if the current content has this `MD5`; "+configs.AbsentMD5+": only if the config is new")
+	f.StringVar(&cas, "cas", "", "publish only if the current content has this `MD5`;\nwith --cas "+configs.AbsentMD5+", only if the config does not exist")
 	f.StringVar(&configType, "type", "", "content `type`, such as yaml (default: unchanged, or from the data ID's extension)")
 	f.BoolVar(&force, "force", false, "publish despite a syntax error, or replace encrypted content")
 	return c
@@ -281,7 +282,7 @@ func configDeleteCommand() *cobra.Command {
 		Use:   "delete DATA_ID",
 		Short: "Delete a config",
 		Long: `Deletes a config and its gray releases. "nactor config rollback" restores the config.
-Exits with 7 if it does not exist, and with 8 if --cas does not match.`,
+Exits with 7 if the config does not exist, and with 8 if --cas does not match.`,
 		Example: `  nactor config delete orders.yaml -g SHOP`,
 		Args:    cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

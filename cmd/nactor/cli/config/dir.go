@@ -81,8 +81,9 @@ func configPullCommand() *cobra.Command {
 		Long: `Writes each config to DIR/GROUP/DATA_ID, and its type, description, tags and
 application name to DIR/.metadata.yml. That is the layout of an export.
 
-A later pull also removes the files of configs that were deleted. If it would replace
-or remove a file that was edited or is not its own, it writes nothing and exits with 8.`,
+A later pull also removes the files of configs that were deleted. If the command would
+replace or remove a file that you have edited, or that no earlier pull has written, it
+writes nothing and exits with 8.`,
 		Example: `  nactor config pull ./configs -n prod`,
 	}
 	c.Flags().BoolVar(&force, "force", false, "also replace and remove edited files")
@@ -103,21 +104,24 @@ func configApplyCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "apply DIR",
 		Short: "Publish the configs in a directory",
-		Long: `Compares DIR with a namespace, checks the syntax of what differs, prints a plan with
-diffs, and applies it. DIR is a pull, an unpacked export, or any GROUP/DATA_ID files.
---prune leaves what MCP servers and Dubbo publish, unless --group names the group.
+		Long: `Compares DIR with a namespace, checks the syntax of the files that differ, prints a plan
+with diffs, and applies the plan. DIR can be the output of "nactor config pull", an
+unpacked export, or any directory of GROUP/DATA_ID files. --prune does not delete the
+configs that MCP servers and Dubbo publish, unless --group names their group.
 
-It overwrites or deletes a hotfix only with --plan or --force. A hotfix is a version
-that was neither published by apply, nor pulled into DIR.
+A hotfix is a version of a config that was published in another way, such as in the
+console, and has not been pulled into DIR. The command overwrites or deletes a hotfix only
+with --plan or --force.
 
 Exit codes:
   0  the plan was applied, or there was nothing to do
   1  nothing was written: a file is invalid, or a request failed
   2  invalid flag
-  6  it stopped halfway, and lists what was applied; with --exit-code: there are changes
+  6  only a part of the plan was applied, which the output lists;
+     with --exit-code: the plan has changes
   7  the namespace does not exist
   8  nothing was written: there is a hotfix, a config has changed since the plan,
-     or --prune would delete all`,
+     or --prune would delete all configs`,
 		Example: `  # Review a change, and later apply exactly that
   nactor config apply ./configs -n prod --prune --dry-run
   nactor config apply ./configs -n prod --prune --plan 3f2a9c1e5b7d0a46`,

@@ -105,7 +105,7 @@ func grayListCommand() *cobra.Command {
 // grayCommand returns a command for the beta release of a config, or for the one that --tag names.
 func (s *configScope) grayCommand(c *cobra.Command, run func(*cobra.Command, configs.Key, admin.GrayRelease) error) *cobra.Command {
 	var wanted admin.GrayRelease
-	c.Flags().StringVar(&wanted.Tag, "tag", "", "the release for this `tag` (default: the beta release)")
+	c.Flags().StringVar(&wanted.Tag, "tag", "", "use the gray release with this `tag` (default: the beta release)")
 	c.Args = cobra.ExactArgs(1)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		k := s.key(args[0])
@@ -142,7 +142,8 @@ func grayPromoteCommand() *cobra.Command {
 		Use:   "promote DATA_ID",
 		Short: "Publish a gray release to everyone",
 		Long: `Publishes the content of a gray release to everyone, and then stops the release.
-Exits with 8 if the config was published after the release began, unless --cas has its MD5.`,
+Exits with 8 if the config was published after the gray release began. To overwrite that
+newer content, pass its MD5 with --cas.`,
 		Example: `  nactor config gray promote orders.yaml -g SHOP`,
 	}, func(cmd *cobra.Command, k configs.Key, g admin.GrayRelease) error {
 		if err := checkCAS(cmd, cas); err != nil {
@@ -175,7 +176,7 @@ Exits with 8 if the config was published after the release began, unless --cas h
 		}
 		return s.Print(cmd, result, func(w io.Writer) { fmt.Fprintf(w, "Published %s, MD5 %s\n", k, cli.Sanitize(result.MD5)) })
 	})
-	c.Flags().StringVar(&cas, "cas", "", "promote only if the config has this `MD5`, even if that is newer")
+	c.Flags().StringVar(&cas, "cas", "", "promote only if the config has this `MD5`, even if the config is newer than the gray release")
 	c.Flags().BoolVar(&force, "force", false, "accept a syntax error")
 	return c
 }
@@ -184,7 +185,7 @@ func grayStopCommand() *cobra.Command {
 	var s configScope
 	return s.grayCommand(&cobra.Command{
 		Use:     "stop DATA_ID",
-		Short:   "Stop a gray release; its clients get the config again",
+		Short:   "Stop a gray release; its clients get the regular content again",
 		Example: `  nactor config gray stop orders.yaml -g SHOP`,
 	}, func(cmd *cobra.Command, k configs.Key, g admin.GrayRelease) error {
 		if g.Rollout != "" {

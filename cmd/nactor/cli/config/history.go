@@ -191,7 +191,8 @@ func configDiffCommand() *cobra.Command {
 		Use:   "diff DATA_ID [ID [ID]]",
 		Short: "Show what a change did, or compare a config",
 		Long: `Prints a unified diff of the change with the given ID, or else of the latest change.
-With two IDs, it compares the content after the first change with that after the second.`,
+With two IDs, it compares the content after the first change with the content after the
+second change. "nactor config history" lists the IDs.`,
 		Example: `  nactor config diff orders.yaml
 
   # What would publishing a file change?
@@ -216,7 +217,7 @@ With two IDs, it compares the content after the first change with that after the
 		},
 	})
 	c.Flags().StringVar(&file, "file", "", "compare the config with this `file`; - for standard input")
-	c.Flags().StringVar(&other, "to-namespace", "", "compare the config with the same one in this `namespace`")
+	c.Flags().StringVar(&other, "to-namespace", "", "compare the config with the config of the same name in this `namespace`")
 	c.MarkFlagsMutuallyExclusive("file", "to-namespace")
 	return c
 }

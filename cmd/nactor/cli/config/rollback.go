@@ -23,10 +23,13 @@ func configRollbackCommand() *cobra.Command {
 		Use:   "rollback DATA_ID [ID]",
 		Short: "Undo a change to a config, or its deletion",
 		Long: `Restores the content, type, description and tags that a config had before the change
-with the given ID, or else before its latest change. Give the ID, so that you do not undo a
-colleague's newer fix: if there are newer changes, it exits with 8 unless --force is given.
+with the given ID, or else before its latest change. "nactor config history" lists the IDs.
 
-A change to a gray release is undone only by its ID, and only for that release's clients.`,
+Give the ID, so that you do not undo a colleague's newer fix. If there are newer changes,
+the command then exits with 8, unless --force is given.
+
+To undo a change to a gray release, you must give its ID. That rollback affects only the
+clients of the gray release.`,
 		Example: `  nactor config rollback orders.yaml 1798303166477 -g SHOP`,
 		Args:    cobra.RangeArgs(1, 2),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -19,17 +19,18 @@ func configRolloutCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "rollout",
 		Short: "Publish a config in steps, with automatic rollback",
-		Long: `A rollout gives new content to a few listeners first, and withdraws it if they fail.
-The servers run it, so it goes on when the command ends. See docs/safe-config-changes.md.`,
+		Long: `A rollout first gives new content to a few listeners, the canaries, and rolls it back if
+they fail. The servers run the rollout, so it continues after the command has ended.
+See docs/safe-config-changes.md.`,
 		Example: `  nactor config rollout start orders.yaml ./orders.yaml --health-path /actuator/health --wait
   nactor config rollout list`,
 	}
 	c.AddCommand(rolloutStartCommand(), rolloutListCommand(), rolloutShowCommand(), rolloutApproveCommand(),
 		rolloutCommand(rollout.Reject, "Reject a proposal, or withdraw your own"),
-		rolloutCommand(rollout.Pause, "Keep a rollout at its step; it can still roll back"),
-		rolloutCommand(rollout.Continue, "Continue a paused rollout, even one in doubt, or end a manual step"),
+		rolloutCommand(rollout.Pause, "Keep a rollout at its current step; it still rolls back on failures"),
+		rolloutCommand(rollout.Continue, "Continue a rollout that is paused or waits at a manual step"),
 		rolloutCommand(rollout.Finish, "Skip the remaining steps, and publish to everyone"),
-		rolloutCommand(rollout.Abort, "Give the canaries the old content again"))
+		rolloutCommand(rollout.Abort, "End a rollout, and give its clients the old content again"))
 	return c
 }
 
@@ -60,8 +61,8 @@ func (s *rolloutScope) byID(c *cobra.Command, run func(*cobra.Command, rollout.S
 	return c
 }
 
-const waitHelp = `With --wait it prints the progress, and exits with 0 once everyone has the content,
-with 9 if the rollout ends otherwise, and with 10 after --timeout.`
+const waitHelp = `With --wait, the command prints the progress. It exits with 0 once everyone has the new
+content, with 9 if the rollout or proposal ends in another way, and with 10 after --timeout.`
 
 func (s *rolloutScope) addWaitFlags(c *cobra.Command) {
 	c.Flags().BoolVar(&s.wait, "wait", false, "print the progress until the rollout ends")
@@ -70,13 +71,14 @@ func (s *rolloutScope) addWaitFlags(c *cobra.Command) {
 
 // planFlags are the flags for the parameters of a plan.
 var planFlags = []struct{ flag, param, initial, usage string }{
-	{"steps", "steps", rollout.DefaultSteps, "`list` of client counts or percentages, each with an optional :30s or :manual"},
-	{"bake", "bake", rollout.DefaultBake.String(), "`duration` for which the canaries must run without a failure in each step"},
-	{"tolerance", "tolerance", rollout.DefaultTolerance.String(), "`duration` for which a query may be bad, or data missing"},
+	{"steps", "steps", rollout.DefaultSteps, "`list` of steps, each a number or a percentage of clients;\n" +
+		"append :30s for a step's own bake time, or :manual to wait for \"rollout continue\""},
+	{"bake", "bake", rollout.DefaultBake.String(), "`duration` for which the canaries (the clients with the new content) must not fail in each step"},
+	{"tolerance", "tolerance", rollout.DefaultTolerance.String(), "`duration` for which --query may fail before a rollback, or data may be missing before a pause"},
 	{"health-path", "healthPath", "", "`path` that must return 200 on the canaries' instances, such as /actuator/health"},
-	{"health-port", "healthPort", "", "`port` of the health path (default: each instance's management.port, or its own)"},
+	{"health-port", "healthPort", "", "`port` of the health path (default: management.port in the instance's metadata, else the instance's port)"},
 	{"service", "service", "", "watch only the instances of this `service`, as name or group@@name"},
-	{"query", "query", "", "`PromQL` that returns 0 while all is well; $canaries is a regex of their IPs"},
+	{"query", "query", "", "`PromQL` query that must return 0; $canaries expands to a regex of the canaries' IP addresses"},
 }
 
 func (s *rolloutScope) addPlanFlags(c *cobra.Command) {
@@ -126,7 +128,7 @@ func (s *rolloutScope) submit(
 
 func (s *rolloutScope) addContentFlags(c *cobra.Command) {
 	c.Args = cobra.RangeArgs(1, 2)
-	c.Flags().StringVar(&s.cas, "cas", "", "only if the current content has this `MD5`")
+	c.Flags().StringVar(&s.cas, "cas", "", "proceed only if the current content has this `MD5`")
 	c.Flags().BoolVar(&s.force, "force", false, "accept a syntax error")
 }
 
@@ -158,7 +160,7 @@ func rolloutStartCommand() *cobra.Command {
 	c := s.Command(&cobra.Command{
 		Use:   "start DATA_ID [FILE]",
 		Short: "Roll out a file, or standard input",
-		Long:  "Starts a rollout, and prints its ID. Exits with 8 if it cannot start safely.\n" + waitHelp,
+		Long:  "Starts a rollout, and prints its ID. Exits with 8 if the rollout cannot start safely.\n" + waitHelp,
 		Example: `  nactor config rollout start orders.yaml ./orders.yaml --steps 1:1m,10%,50%:manual
   nactor config rollout start orders.yaml ./orders.yaml --health-path /actuator/health --wait`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -171,7 +173,7 @@ func rolloutStartCommand() *cobra.Command {
 	})
 	s.addContentFlags(c)
 	s.addPlanFlags(c)
-	c.Flags().StringVar(&s.comment, "reason", "", "`text` that says why")
+	c.Flags().StringVar(&s.comment, "reason", "", "`text` that explains the change")
 	return c
 }
 
@@ -180,8 +182,8 @@ func configProposeCommand() *cobra.Command {
 	c := s.Command(&cobra.Command{
 		Use:   "propose DATA_ID [FILE]",
 		Short: "Propose a change for somebody else to approve",
-		Long: `Proposes FILE, or standard input, as the content of a config. That takes only read
-permission. Somebody with write permission uses "nactor config rollout approve".
+		Long: `Proposes FILE, or standard input, as the content of a config. Proposing needs only read
+permission. Somebody with write permission then runs "nactor config rollout approve".
 ` + waitHelp,
 		Example: `  nactor config propose orders.yaml ./orders.yaml --reason 'A larger pool for the sale'`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -194,7 +196,7 @@ permission. Somebody with write permission uses "nactor config rollout approve".
 	})
 	s.addContentFlags(c)
 	s.addWaitFlags(c)
-	c.Flags().StringVar(&s.comment, "reason", "", "`text` that says why (required)")
+	c.Flags().StringVar(&s.comment, "reason", "", "`text` that explains the change (required)")
 	_ = c.MarkFlagRequired("reason") // the flag exists
 	return c
 }
@@ -204,9 +206,9 @@ func rolloutApproveCommand() *cobra.Command {
 	c := s.byID(&cobra.Command{
 		Use:   "approve ID",
 		Short: "Publish or roll out a proposal",
-		Long: `Publishes a proposal to everyone at once. With --steps, or any other part of a plan, it
-starts a rollout instead. Exits with 8 if the config has changed since the proposal, or if
-that has a syntax error.
+		Long: `Publishes a proposal to everyone at once. With --steps, --bake or another flag that
+configures a rollout, it starts a rollout instead. Exits with 8 if the config has changed
+since the proposal was made, or if the proposed content has a syntax error.
 ` + waitHelp,
 		Example: `  nactor config rollout show 3f9a1c07
   nactor config rollout approve 3f9a1c07 --steps 1,50% --wait`,
@@ -224,7 +226,7 @@ that has a syntax error.
 	})
 	c.Flags().BoolVar(&s.force, "force", false, "accept a syntax error")
 	s.addPlanFlags(c)
-	c.Flags().StringVar(&s.cas, "cas", "", "approve although the config has changed since, if it now has this `MD5`")
+	c.Flags().StringVar(&s.cas, "cas", "", "approve even if the config has changed since the proposal, provided that it now has this `MD5`")
 	return c
 }
 
@@ -245,7 +247,7 @@ func rolloutCommand(command rollout.Command, short string) *cobra.Command {
 		c.Long = short + ".\n" + waitHelp
 		s.addWaitFlags(c)
 	} else {
-		c.Flags().StringVar(&s.comment, "reason", "", "`text` that says why")
+		c.Flags().StringVar(&s.comment, "reason", "", "`text` that explains your decision")
 	}
 	return c
 }
@@ -272,6 +274,6 @@ func rolloutListCommand() *cobra.Command {
 			})
 		},
 	})
-	c.Flags().BoolVar(&open, "open", false, "omit those that have ended")
+	c.Flags().BoolVar(&open, "open", false, "omit the rollouts and proposals that have ended")
 	return c
 }

@@ -41,7 +41,7 @@ A backup also works on a node that has no leader and, with --home, on a stopped
 server. The output then says how stale the data may be.
 
 For a scheduled backup with authentication on, set NACTOR_USER to an administrator,
-and NACTOR_PASSWORD_FILE. docs/backup.md has a line for cron.
+and NACTOR_PASSWORD_FILE to a file with the password. docs/backup.md has a cron example.
 
 A backup does not include:
   - ephemeral instances, which their clients register again
@@ -255,7 +255,7 @@ left unchanged unless --overwrite is given, and nothing is ever deleted. If the
 restore is interrupted, run it again to resume.
 
 With authentication on, log in as an administrator; on an empty server, create one
-first. That user keeps its password.
+first. The restore does not change that administrator's password.
 
 Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 		Example: `  # Show what would be restored

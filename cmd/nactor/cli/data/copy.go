@@ -66,22 +66,27 @@ func divertText(cmd *cobra.Command, asJSON bool) io.Writer {
 }
 
 func kindsFlag(c *cobra.Command, kinds *[]string, all []backup.Kind) {
-	names := strings.Trim(fmt.Sprint(all), "[]")
-	c.Flags().StringSliceVar(kinds, "only", nil, "include only these `kinds` (comma-separated): "+names)
+	c.Flags().StringSliceVar(kinds, "only", nil, "include only these `kinds` (comma-separated): "+kindNames(all))
 }
 
-// parseKinds returns the kinds selected by --only, in the order of all. An empty list selects all
-// kinds, and "configs" is short for "configurations".
+// configsName is how help and errors name [backup.Configs]. --only accepts both spellings.
+const configsName = "configs"
+
+func kindNames(all []backup.Kind) string {
+	return strings.Replace(strings.Trim(fmt.Sprint(all), "[]"), string(backup.Configs), configsName, 1)
+}
+
+// parseKinds returns the kinds selected by --only, in the order of all. An empty list selects all kinds.
 func parseKinds(names []string, all []backup.Kind) ([]backup.Kind, error) {
 	if len(names) == 0 {
 		return all, nil
 	}
 	for i, name := range names {
-		if name == "configs" {
+		if name == configsName {
 			names[i] = string(backup.Configs)
 		}
 		if !slices.Contains(all, backup.Kind(names[i])) {
-			return nil, exit.With(exit.Usage, fmt.Errorf("--only: %q is not one of %v", name, all))
+			return nil, exit.With(exit.Usage, fmt.Errorf("--only: %q is not one of [%s]", name, kindNames(all)))
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(k backup.Kind) bool { return !slices.Contains(names, string(k)) }), nil

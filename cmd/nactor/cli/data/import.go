@@ -33,9 +33,9 @@ from a running Nacos (1.4 to 3) or Nactor server. The source is only read.
 Existing objects are left unchanged unless --overwrite is given, and nothing is ever
 deleted. Run it again to resume after an interruption or to pick up new objects.
 
-If the servers require authentication, first run "nactor login --server" for each.
-Scripts can instead set the variables of "nactor --help" for the destination, and
-NACTOR_FROM_TOKEN, or NACTOR_FROM_USER and NACTOR_FROM_PASSWORD_FILE, for the source.
+If the servers require authentication, first run "nactor login --server" for each server.
+Scripts can set environment variables instead. For the destination, "nactor --help" lists
+them. For the source, set NACTOR_FROM_TOKEN, or NACTOR_FROM_USER and NACTOR_FROM_PASSWORD_FILE.
 
 Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 		Example: `  # Show what would be imported
@@ -46,7 +46,7 @@ Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 
   # Import only namespaces and configs into another server
   nactor import --from http://old-nacos:8848 --server 10.0.0.1:8848 \
-    --only namespaces,configurations`,
+    --only namespaces,configs`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if from == "" {

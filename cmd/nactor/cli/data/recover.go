@@ -38,13 +38,13 @@ func RecoverCommand() *cobra.Command {
 empty home directories can then join it. Use it when a cluster has permanently lost
 its quorum, or to convert a standalone server into the first node of a cluster.
 
-Stop all surviving nodes and run it on only one of them: the one whose last raft entry
-has the highest term, then index. Without --yes, it shows both and asks for
-confirmation. The old files are kept in data/before-recovery-TIME. It is safe to
-interrupt.
+Stop all surviving nodes, and run the command on only one node: the node whose last raft
+entry has the highest term or, among equal terms, the highest index. Without --yes, the
+command shows the term and the index, and asks for confirmation. The old files are kept in
+data/before-recovery-TIME. It is safe to interrupt the command.
 
-All old members are removed permanently. Writes that only they have are lost, and
-they exit when they contact the new cluster. See docs/backup.md for the procedure.`,
+All other members are removed permanently, and exit when they contact the new cluster.
+Writes that only they have are lost. See docs/backup.md for the procedure.`,
 		Example: `  # Recover as the first node of a new cluster
   nactor recover --home /srv/nacos
 

@@ -27,9 +27,9 @@ events of a cluster, and each node's settings, metrics, recent logs and profiles
 Without --server it also reads the home directory, so it works for a stopped server.
 missing.txt in the archive lists what could not be collected.
 
-Settings, logs and profiles need an administrator. The archive has no passwords, keys,
-tokens or config content, but it has addresses and the names of services, configs and
-users. Look through it before you share it.`,
+Only an administrator can collect settings, logs and profiles. The archive has no
+passwords, keys, tokens or config content, but it has addresses and the names of services,
+configs and users. Look through it before you share it.`,
 		Example: `  nactor debug
   nactor debug --server 10.0.0.1:8848 --cpu 30s -o report.zip`,
 		Args: cobra.NoArgs,

@@ -40,8 +40,8 @@ passwords and keys, and features that work only in Nacos. It shows how many more
 clients each node has memory for. On Linux it uses the flags and environment that
 the running server was started with.
 
-Exits with 1 if any finding has the level "wrong", as when no server is running, and
-with 0 otherwise.`,
+Exits with 1 if any finding has the level "wrong", for example if no server is running,
+and with 0 otherwise.`,
 		Example: `  # Check the server in the default home directory, or in another one
   nactor doctor
   nactor doctor --home /opt/nacos

@@ -52,24 +52,26 @@ func bridgeStartCommand() *cobra.Command {
 		Use:   "start --to http://old-nacos:8848",
 		Short: "Start syncing with a remote Nacos",
 		Long: `Starts a two-way sync with a remote Nacos. Both servers then list the same
-instances, so applications discover each other through either one, and can migrate
-or roll back at any time. Run it again to change the options.
+instances, so applications discover each other through either server, and can migrate
+or roll back at any time. Run the command again to change the options.
 
-If a config has other content on each server, and no bridge has synced it before, either
-may be the newer. The command then exits with 1, unless --force lets the remote's win.
+If a config differs between the servers and no bridge has synced it before, the command
+cannot tell which content is newer, and exits with 1. With --force, the remote server's
+content wins.
 
 If the remote server requires authentication, pass --user. The password is read from
-NACTOR_BRIDGE_PASSWORD, a prompt or stdin. This server stores it, because it has to
-log in again whenever its token expires.
+NACTOR_BRIDGE_PASSWORD, a prompt or stdin. This server stores the password, because it
+has to log in again whenever its token expires.
 
 With --merge-persistent, each server gets the other's persistent instances, and keeps
-them when the bridge stops. Any deregistration then applies to both, so use it only if
-applications move without a restart.
+them when the bridge stops. A deregistration then applies to both servers, so use this
+flag only if applications move without a restart.
 
-With --take-over, an instance keeps the values that the remote server lists, as overrides,
-when its application first registers here. Use it only if they all move here without a
-restart, and the remote server is then switched off. It needs 2.0 mode. The bridge connects
-to the instances' ports, in order to drop those that stop on the way.`,
+With --take-over, operators' edits survive the move. When an application first registers
+with this server, its instance keeps the online state, weight and metadata that the remote
+server lists, as overrides. Use this flag only if all applications move to this server
+without a restart, and you then shut down the remote server. This server must be in 2.0
+mode. The bridge probes the instances' ports, to remove instances that stop during the move.`,
 		Example: `  # Show what would be synced
   nactor bridge start --to http://old-nacos:8848 --dry-run
 
@@ -117,8 +119,8 @@ to the instances' ports, in order to drop those that stop on the way.`,
 	f.BoolVar(&preview, "preview", false, "same as --dry-run")
 	f.BoolVar(&opts.Force, "force", false, "overwrite the configs that differ with those of the remote server")
 	f.BoolVar(&opts.MergePersistent, "merge-persistent", false, "sync persistent instances like configs")
-	f.BoolVar(&opts.HandOver, "hand-over", false, "leave the overrides of instances that move there to bridge hand-over")
-	f.BoolVar(&opts.TakeOver, "take-over", false, "keep operators' edits of instances that move here")
+	f.BoolVar(&opts.HandOver, "hand-over", false, "prepare for nactor bridge hand-over, which then copies the overrides to the remote server")
+	f.BoolVar(&opts.TakeOver, "take-over", false, "keep operators' edits of the instances that move to this server")
 	f.StringSliceVar(&opts.Namespaces, "namespaces", nil, "sync only these `namespaces`, by ID or name (comma-separated; * is a wildcard)")
 	f.StringSliceVar(&opts.Groups, "groups", nil, "sync only these `groups`")
 	f.StringSliceVar(&opts.Services, "services", nil, "sync only these `services`")
@@ -174,7 +176,8 @@ func bridgeStatusCommand() *cobra.Command {
 		Use:   "status",
 		Short: "Show the sync state and which instances have not migrated yet",
 		Long: `Shows the sync state, conflicts, and the instances that have not migrated yet. Once all
-have, it compares both sides in full, and advises stopping only if they are the same.`,
+instances have migrated, it compares both servers in full. It advises you to stop the
+bridge only if it finds no difference.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			body, err := bridgeStatus(cmd.Context(), &server)
@@ -290,8 +293,8 @@ the deletions until you say what happened:
   removed  they were deleted on purpose: delete them on this server too
   lost     they were lost: copy them back to the remote server
 
-This also decides on the persistent instances and namespaces that "nactor bridge status"
-lists as deleted on the remote server.`,
+Your answer also applies to the persistent instances and namespaces that
+"nactor bridge status" lists as deleted on the remote server.`,
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: []string{bridge.MissingRemoved, bridge.MissingLost},
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -310,15 +313,16 @@ func bridgeStopCommand() *cobra.Command {
 		Use:   "stop",
 		Short: "Sync one last time, and stop syncing",
 		Long: `Syncs everything one last time, lists what still differs, and stops the bridge. Seconds
-later, each server lists only the instances registered with it. With 1.x subscribers it
-first waits up to 40 s, because a server still pushes to a client that has just left it.
+later, each server lists only the instances registered with it. If there are 1.x
+subscribers, the command first waits up to 40 s, because a server keeps pushing to a
+1.x client that has just moved to the other server.
 
-While instances, configs or gray releases exist only on the remote server, or its configs
-cannot be read, it exits with 1 and the bridge keeps running. To stop anyway, as after a
-rollback, add --force. If the remote server is unreachable or is this server, the bridge
-stops without a last sync.
+If instances, configs or gray releases exist only on the remote server, or its configs
+cannot be read, the command exits with 1 and the bridge keeps running. To stop anyway, for
+example after a rollback, add --force. If the remote server is unreachable, or its address
+now leads to this server, the bridge stops without a last sync.
 
-Without --force, it exits with 7 if no bridge is running.`,
+Without --force, the command exits with 7 if no bridge is running.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			c := cli.NewClientWith(server.Address(), api.Options{Timeout: compareTimeout})

@@ -14,16 +14,16 @@ func bridgeFenceCommand() *cobra.Command {
 	var server cli.Target
 	c := &cobra.Command{
 		Use:   "fence prepare|overrides|all",
-		Short: "Stop the durable writes of the remote Nacos",
-		Long: `For the end of a bridge with --take-over, so that its last copy has every write that the
-remote Nacos 2.x has acknowledged. Run the steps in this order:
+		Short: "Make the remote Nacos reject persistent writes",
+		Long: `Run this command at the end of a bridge with --take-over, so that the bridge's last sync
+includes every write that the remote Nacos 2.x has acknowledged. Run the steps in this order:
 
-  prepare    makes the node that the bridge reads the raft leader
-  overrides  makes Nacos fail all edits of instances
-  all        makes it fail the writes of persistent instances too
+  prepare    moves Nacos's raft leadership to the node that the bridge reads from
+  overrides  makes Nacos reject all edits of instances
+  all        also makes Nacos reject the writes of persistent instances
 
-Only a restart of all Nacos nodes undoes the last two. Nacos 2.0 cannot be fenced, so
-the command only warns there.`,
+Only a restart of all Nacos nodes undoes the last two steps. Nacos 2.0 does not support
+them, so with that version the command only prints a warning.`,
 		Args:      cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs),
 		ValidArgs: []string{"prepare", "overrides", "all"},
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -29,12 +29,15 @@ func bridgeFollowLogCommand() *cobra.Command {
 	var server cli.Target
 	c := &cobra.Command{
 		Use:   "follow-log [NODE...]",
-		Short: "Pass on the deregistrations that a frozen Nacos only logs",
-		Long: `For the end of a bridge with --take-over, before the remote Nacos 2.x turns off its
-pushes. This command prints :PORT/PATH, and accepts Nacos's naming-server.log there until
-five minutes after the last request began. It deregisters here what 2.x clients
-deregister there. It asks the nodes which instances those are, and otherwise goes by
-the client's IP address.`,
+		Short: "Apply the deregistrations in the remote Nacos's log",
+		Long: `Run this command at the end of a bridge with --take-over, before you turn off the pushes
+of the remote Nacos 2.x. It listens on a free port, and prints :PORT/PATH. Upload each Nacos
+node's naming-server.log to that port and path, as in the example. The command ends five
+minutes after the latest upload began.
+
+When the log shows that a 2.x client has deregistered from Nacos, the command deregisters
+that client's instances from Nactor. It asks the Nacos nodes in NODE... which instances
+belong to the client, and falls back to matching the client's IP address.`,
 		Example: `  nactor bridge follow-log 10.0.0.1:8848 10.0.0.2:8848 10.0.0.3:8848
 
   # On each Nacos node

@@ -20,14 +20,18 @@ func bridgeHandOverCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "hand-over NODE...",
 		Short: "Send all clients to the remote Nacos",
-		Long: `For a rollback behind a load balancer, with the addresses of all Nacos 2.x nodes. Start
-the bridge with --hand-over. This command copies the overrides. Once it prints "Ready",
-switch the load balancer and press Enter. It then ends all client connections, and
-deregisters each instance here as soon as its client has reached Nacos or stopped, so
-that its copy hides no change there.
+		Long: `Rolls back to a Nacos 2.x behind a load balancer. First start the bridge with
+--hand-over, and then run this command with the addresses of all Nacos nodes.
 
-Only Nacos's naming-server.log shows the clients that deregister on the way. With --log,
-the command first prints :PORT/PATH, and accepts that log there as "bridge follow-log" does.`,
+The command copies the overrides (the online states, weights and metadata that operators
+have set) to Nacos. Once it prints "Ready", point the load balancer at Nacos and press
+Enter. The command then closes all client connections. It deregisters each instance from
+Nactor as soon as its client has reached Nacos or stopped, so that the bridge's copy of
+the instance does not hide later changes on Nacos.
+
+If a client deregisters during the move, only Nacos's naming-server.log shows it. With
+--log, the command first prints :PORT/PATH. Upload the log to that port and path, as for
+"nactor bridge follow-log".`,
 		Example: "  nactor bridge hand-over 10.0.0.1:8848 10.0.0.2:8848 10.0.0.3:8848",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, addresses []string) error {
@@ -61,8 +65,9 @@ the command first prints :PORT/PATH, and accepts that log there as "bridge follo
 			return err
 		},
 	}
-	c.Flags().StringSliceVar(&balancers, "load-balancer", nil, "go on without Enter 5 s after these `addresses` first lead to Nacos, or 30 s if they do already")
-	c.Flags().BoolVar(&withLog, "log", false, "accept Nacos's log on a free port")
+	c.Flags().StringSliceVar(&balancers, "load-balancer", nil, "do not wait for Enter: continue 5 s after these `addresses` begin to route to Nacos,\n"+
+		"or after 30 s if they already route to Nacos")
+	c.Flags().BoolVar(&withLog, "log", false, "receive Nacos's naming-server.log on a free port")
 	server.AddFlag(c)
 	return c
 }

@@ -28,7 +28,7 @@ func bridgeVerifyCommand() *cobra.Command {
 users and permissions. It changes nothing, and ignores the bridge's filters. Without
 a running bridge, name the remote server with --to.
 
-Exits with 0 if both sides are the same, and with 6 if something differs or could not
+Exits with 0 if both servers have the same data, and with 6 if something differs or could not
 be read.`,
 		Example: `  nactor bridge verify
   nactor bridge verify --to http://old-nacos:8848 --namespace legacy --json`,
@@ -60,7 +60,7 @@ be read.`,
 }
 
 func namespaceFlag(c *cobra.Command, namespaces *[]string) {
-	c.Flags().StringSliceVar(namespaces, "namespace", nil, "also look in these `namespaces`, which were never created on the remote server")
+	c.Flags().StringSliceVar(namespaces, "namespace", nil, "also check these `namespaces`, which clients use but nobody has created on the remote server")
 }
 
 func verifyBridge(ctx context.Context, server *cli.Target, request bridge.VerifyRequest) (admin.BridgeReport, bridge.Report, error) {

@@ -28,10 +28,10 @@ func UpgradeCommand() *cobra.Command {
 		Use:   "upgrade",
 		Short: "Replace Nacos 1.4 to 3.x in place, or roll back",
 		Long: `Replaces a running Java Nacos with Nactor, at the same addresses. First run "preflight"
-on each machine: it changes nothing, and says which way applies.
+on each machine: it changes nothing, and says which method applies.
 
 Nacos 2.x or 3.x with an external database: run "replace" on all machines at once.
-They switch together, and "return" on all of them rolls back. See docs/migration.md.
+They switch together. To roll back, run "return" on all machines. See docs/migration.md.
 
 Nacos 1.4, or 2.0 in 1.x mode: run "replace" on each machine in turn, and follow the
 switch to 2.0 with "status". Until double write is turned off, "return" rolls a node
@@ -55,20 +55,23 @@ func upgradeStatusCommand() *cobra.Command {
 		Use:   "status",
 		Short: "Show the progress of the upgrade",
 		Long: `Shows the steps of the upgrade, whether the next node may be replaced, and what the
-switch to 2.0 is waiting for. Then a row per node:
+switch to 2.0 is waiting for. A table follows, with a row per node:
 
   REPLACED  whether it runs Nactor as 2.x; - if there never was a 1.x node
-  REGISTRY  complete, syncing or unknown; source for a Java node that others copy
-  VOTE      on the switch: yes, no, none, or waiting (only for the other nodes)
+  REGISTRY  its copy of the services: complete, syncing or unknown;
+            source for a Java node that the other nodes copy from
+  VOTE      its vote on the switch: yes, no, none, or waiting if it only waits
+            for other nodes to be replaced
   MODE      the data model that it serves: v1 (1.x) or v2 (2.0)
-  EPOCH     the cluster decision that it has applied; each switch increments it
-  OWNS      the number of services whose grain it hosts
-  PENDING   services with a write to the inactive data model, which will be discarded
+  EPOCH     the number of the last switch or other cluster decision that it has applied
+  OWNS      the number of services whose actor it hosts
+  PENDING   the number of services that were written to only in the inactive data model;
+            those writes will be discarded
   HEARD     the age of its last report
 
 It also names the instances that 2.0 hides, or would hide; see "accept-loss".
 
-With --wait, exits with 1 if the cluster is not in that mode by the timeout.`,
+With --wait, exits with 1 if the cluster has not reached the given mode within --timeout.`,
 		Example: `  # Show the status once, or continuously
   nactor upgrade status --server 10.0.0.1:8848
   nactor upgrade status --server 10.0.0.1:8848 --watch

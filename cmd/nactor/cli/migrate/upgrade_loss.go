@@ -18,10 +18,11 @@ func upgradeAcceptLossCommand() *cobra.Command {
 		Use:   "accept-loss",
 		Short: "Let the switch to 2.0 hide instances whose ip:port is in several clusters",
 		Long: `Nacos 1.x allows one ip:port in several clusters of a service; 2.0 lists it in only
-one. The switch waits while it would hide an instance, and "status" names them all.
+one cluster, and hides the other instances. The switch to 2.0 waits while it would hide
+an instance, and "nactor upgrade status" names all such instances.
 
-This command lets the next switch hide those that exist now. Others that appear
-before the switch block it again, unless you add --all. Hidden instances are not
+This command lets the next switch hide the instances that exist now. Instances that
+appear later block the switch again, unless you add --all. Hidden instances are not
 deleted: a downgrade lists them again.`,
 		Example: `  nactor upgrade status         # see what would be hidden
   nactor upgrade accept-loss`,

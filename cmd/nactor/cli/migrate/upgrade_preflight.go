@@ -39,10 +39,13 @@ func upgradePreflightCommand() *cobra.Command {
 		Short: "Check whether a Java Nacos can be replaced in place",
 		Long: `Checks whether Nactor can replace the nodes of a running Java Nacos cluster, and
 how. It reports what would not be migrated and what to do about it, and changes
-nothing. For Nacos 1.4 to 3 it also names what will stop working: selectors, the AI
-registry, regular expressions in permissions and, with --home, plugins, limit rules
-and rows of the database. With --home it also makes the checks of "nactor upgrade
-replace", such as of Java's settings and of what starts it, so run it on each machine.
+nothing. For Nacos 1.4 to 3, it also names the features that will stop working: selectors,
+the AI registry, and regular expressions in permissions.
+
+With --home, it also checks plugins, limit rules and the rows of the database, and runs the
+checks of "nactor upgrade replace". Those checks cover Nacos's settings and the unit or
+script that starts Nacos, so run the command on each machine. For Nacos 2.x and 3.x, a
+feature that will stop working then adds a "stop", because "replace" would need --force.
 
 Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 		Example: `  nactor upgrade preflight --server 10.0.0.1:8848 --home /opt/nacos`,
@@ -100,7 +103,7 @@ Exits with 1 if any finding has the level "stop", and with 0 otherwise.`,
 	}
 	f := c.Flags()
 	f.StringVar(&server, "server", "", "`host:port` of any Java node, followed by its context path unless that is /nacos\n"+
-		"(default: the one running in --home, else "+cli.DefaultServer+")")
+		"(default: the node running in --home, else "+cli.DefaultServer+")")
 	f.StringVar(&home, "home", "", "home `directory` of the Nacos on this machine, to check its settings, plugins, limit rules and database")
 	f.BoolVar(&asJSON, "json", false, "print the findings as JSON")
 	identity.addFlag(c)

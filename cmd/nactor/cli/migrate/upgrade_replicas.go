@@ -15,9 +15,10 @@ func upgradeRepairReplicasCommand() *cobra.Command {
 		Use:   "repair-replicas NODE...",
 		Short: "Keep Nacos 2.1.2 to 2.2 from dropping clients that have just connected",
 		Long: `Three minutes after a client has connected, the other nodes of a Nacos 2.1.2 to 2.2
-cluster can drop its instances for some seconds, and later their overrides. Run this
-before then, with the addresses of all nodes. It also needs their port 9849, and changes
-no instance. "return" does the same by itself.`,
+cluster can drop the client's instances for some seconds, and later delete the values that
+operators have set on them. Run this command within those three minutes, with the
+addresses of all Nacos nodes. It must also reach their port 9849. It changes no instance.
+"nactor upgrade return" makes the same repair automatically.`,
 		Example: "  nactor upgrade repair-replicas 10.0.0.1:8848 10.0.0.2:8848 10.0.0.3:8848",
 		Args:    cobra.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, nodes []string) error {

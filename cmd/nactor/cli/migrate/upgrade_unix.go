@@ -47,20 +47,22 @@ func upgradeReplaceCommand() *cobra.Command {
 		Use:   "replace",
 		Short: "Replace a Java Nacos node with Nactor",
 		Long: `Replaces the Java Nacos running in a home directory on this machine with Nactor, at the
-same address. All instances stay registered. Run it as the user that runs Java. The
-settings that Java has from flags, variables and other files are written to
-conf/application.properties. Whatever has started Java then starts Nactor.
+same address. All instances stay registered. Run the command as the user that runs Nacos.
+The settings that Nacos gets from JVM flags, environment variables and other files are
+written to conf/application.properties. The unit or script that used to start Nacos then
+starts Nactor.
 
-Nacos 2.x or 3.x with an external database: run it on all machines. They wait for each
-other, and switch together once you confirm, with a pause of a few seconds. A firewall
-rule keeps clients from Java during the last copy, so that no change is lost. That
+Nacos 2.x or 3.x with an external database: run the command on all machines. They wait for
+each other, and switch together once you confirm, with a pause of a few seconds. A firewall
+rule blocks Nacos's clients during the last copy, so that no change is lost. The rule
 needs nft or iptables, as root or by sudo without a password.
+Until you confirm, an interruption cancels the switch on all machines. If the command is
+interrupted or fails after that, run it again on that machine at once: while a machine
+still runs Nacos, its clients and Nactor's clients cannot discover each other.
 
-Nacos 1.4, or 2.0 in 1.x mode: run it on one machine at a time. Each node is
-unreachable for one to four seconds, while the others serve.
-
-It is safe to interrupt. Run it again to resume, or run "nactor upgrade return" to
-roll back.`,
+Nacos 1.4, or 2.0 in 1.x mode: run the command on one machine at a time. Each node is
+unreachable for one to four seconds, while the other nodes serve. If the command is
+interrupted, run it again to resume, or run "nactor upgrade return" to roll back.`,
 		Example: `  nactor upgrade replace --home /opt/nacos`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -70,11 +72,12 @@ roll back.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.Home, "home", "", "home `directory` of the Java node (default: the one that contains target/nactor)")
+	f.StringVar(&o.Home, "home", "", "home `directory` of the Java node (default: DIR, if this binary is DIR/target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type`: embedded or external (default: same as the Java node)")
 	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd or a supervisor manages it")
 	f.BoolVar(&skipCopy, "skip-copy", false, "continue even if configs and users cannot be read from the last Java node")
-	f.BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\nor a setting, a feature or the way of starting cannot be carried over")
+	f.BoolVar(&o.Force, "force", false, "stop the node even if the other nodes may lack some of its data,\n"+
+		"or if a setting, a feature, or the unit or script that starts Nacos would not work with Nactor")
 	addFirewallFlag(c, &together, "changes of the last seconds can be lost")
 	addYesFlag(c, &together)
 	identity.addFlag(c)
@@ -91,11 +94,11 @@ func upgradeStopCommand() *cobra.Command {
 		Use:   "stop",
 		Short: "Stop a Java Nacos node without losing instances",
 		Long: `Prepares the other Java nodes of the cluster, and stops the Java node running in a
-home directory on this machine. Unless it can verify that the other nodes have all of
-its data, it leaves the node serving and fails.
+home directory on this machine. If the command cannot verify that the other nodes have
+all of this node's data, it fails and leaves the node running.
 Nactor's bin/shutdown.sh runs this command if the home runs Java.
 
-Exits with 255 if no Java node is running there.`,
+Exits with 255 if no Java node is running in the home directory.`,
 		Example: `  nactor upgrade stop --home /opt/nacos`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -107,7 +110,7 @@ Exits with 255 if no Java node is running there.`,
 			return err
 		},
 	}
-	c.Flags().StringVar(&o.Home, "home", "", "home `directory` of the Java node (default: the one that contains target/nactor)")
+	c.Flags().StringVar(&o.Home, "home", "", "home `directory` of the Java node (default: DIR, if this binary is DIR/target/nactor)")
 	addForceFlag(c, &o)
 	identity.addFlag(c)
 	return c
@@ -123,7 +126,7 @@ func upgradeCheckStopCommand() *cobra.Command {
 		Hidden: true,
 		RunE:   func(cmd *cobra.Command, _ []string) error { return runProcedure(cmd, &identity, o, rolling.CheckStop) },
 	}
-	c.Flags().StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
+	c.Flags().StringVar(&o.Home, "home", "", "home `directory` of the node (default: DIR, if this binary is DIR/target/nactor)")
 	addForceFlag(c, &o)
 	identity.addFlag(c)
 	return c
@@ -138,18 +141,19 @@ func upgradeReturnCommand() *cobra.Command {
 		Short: "Roll a node back to Java Nacos",
 		Long: `Stops Nactor and restarts the Java node that it replaced.
 
-Nacos 2.x or 3.x: run it on all machines. They switch together once you confirm, and
-a firewall rule keeps clients out until Java has all instances, overrides, service
-settings and switches. That needs nft or iptables, as root or by sudo without a password.
+Nacos 2.x or 3.x: run the command on all machines. They switch together once you confirm.
+A firewall rule blocks clients until Nacos has all instances, overrides, service settings
+and switches. The rule needs nft or iptables, as root or by sudo without a password.
+Until you confirm, an interruption cancels the switch on all machines. If the command is
+interrupted or fails after that, run it again on that machine at once: until it has
+finished, the firewall rule can keep blocking clients, even after a reboot.
 
-Nacos 1.4: roll back one node at a time, until double write is turned off. Java
-receives all instances and, with embedded storage, the configs and users.
-As soon as one Java node is back, the Java nodes lead the cluster again and 2.x
-clients are rejected.
-
-After an interrupted "nactor upgrade replace", it restores the home directory to its
-previous state. After a manual downgrade, it repairs what the Java node has missed.
-It is safe to interrupt; run it again to resume.`,
+Nacos 1.4: roll back one node at a time. That is possible until double write is turned off.
+The Java node receives all instances and, with embedded storage, the configs and users.
+As soon as one Java node is back, the Java nodes are the source of truth again, and 2.x
+clients are rejected. If the command is interrupted, run it again to resume.
+After an interrupted "nactor upgrade replace", the command restores the home directory to
+its previous state. After a manual downgrade, it repairs what the Java node has missed.`,
 		Example: `  nactor upgrade return --home /opt/nacos`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -159,10 +163,11 @@ It is safe to interrupt; run it again to resume.`,
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: the one that contains target/nactor)")
+	f.StringVar(&o.Home, "home", "", "home `directory` of the node (default: DIR, if this binary is DIR/target/nactor)")
 	f.StringVarP(&o.Storage, "storage", "p", "", "storage `type` of the Java node: embedded or external (default: as before)")
 	addFirewallFlag(c, &together, "calls between applications can fail")
-	f.StringVar(&o.StopCommand, "stop", "", "`command` that stops such a node; without --restart, Java then runs outside its unit")
+	f.StringVar(&o.StopCommand, "stop", "", "`command` that stops the node, if systemd or a supervisor manages it;\n"+
+		"without --restart, Java then runs outside of that unit or supervisor")
 	f.StringVar(&o.RestartCommand, "restart", "", "`command` that restarts the node, if systemd or a supervisor manages it")
 	addYesFlag(c, &together)
 	f.BoolVar(&o.Force, "force", false, "stop Nactor even if the other nodes may lack some of its data, or Java may not start;\n"+
@@ -176,7 +181,7 @@ func addForceFlag(c *cobra.Command, o *machine.Options) {
 }
 
 func addFirewallFlag(c *cobra.Command, o *cutover.Options, loss string) {
-	c.Flags().BoolVar(&o.Firewall, "firewall", true, "keep clients from a Nacos 2.x or 3.x during the switch;\nwith --firewall=false, "+loss)
+	c.Flags().BoolVar(&o.Firewall, "firewall", true, "block the clients of a Nacos 2.x or 3.x during the switch;\nwith --firewall=false, "+loss)
 }
 
 func addYesFlag(c *cobra.Command, o *cutover.Options) {

@@ -27,7 +27,7 @@ func listCommand() *cobra.Command {
 	return s.Unscoped(&cobra.Command{
 		Use:   "list",
 		Short: "List the namespaces, with their numbers of services and configs",
-		Long:  "Lists the namespaces. One without a name is used by clients, but was never created.",
+		Long:  "Lists the namespaces. A namespace without a name is used by clients, but was never created.",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := s.Client().Namespaces(cmd.Context())
@@ -74,7 +74,7 @@ func deleteCommand() *cobra.Command {
 	return s.Unscoped(&cobra.Command{
 		Use:   "delete NAMESPACE",
 		Short: "Delete an empty namespace",
-		Long:  "Deletes a namespace, by ID or name. Exits with 7 if there is none, and with 8 if it has services or configs.",
+		Long:  "Deletes a namespace, by ID or name. Exits with 7 if the namespace does not exist,\nand with 8 if it has services or configs.",
 		Args:  cli.OneArg("NAMESPACE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			id, err := cli.NamespaceResolver{AllowUnknown: true}.Resolve(cmd, args[0], s.Client().Client)

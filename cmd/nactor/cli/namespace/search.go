@@ -23,7 +23,7 @@ func SearchCommand() *cobra.Command {
 		Use:   "search TEXT",
 		Short: "Find names, addresses or config content in all namespaces",
 		Long: `Lists the services, configs, MCP servers and instances whose name or address contains
-TEXT, in any letter case, as far as you may read them. The shortest matches come first.
+TEXT, in any letter case. It lists only what you may read, the shortest matches first.
 
 With --content, it lists the configs and gray releases that contain TEXT, each with its
 first matching line and the number of such lines. It skips encrypted configs. Standard
@@ -41,7 +41,7 @@ error says what was not searched.`,
 			return searchContent(cmd, &s, args[0], limit)
 		},
 	})
-	c.Flags().IntVar(&limit, "limit", 20, "show up to `n` results of each kind, at most 500; --content defaults to 500")
+	c.Flags().IntVar(&limit, "limit", 20, "show up to `n` results of each kind, at most 500; with --content, the default is 500")
 	c.Flags().BoolVar(&content, "content", false, "search the content of configs instead of names")
 	return c
 }

@@ -19,7 +19,7 @@ func deregisterCommand() *cobra.Command {
 	return s.Command(&cobra.Command{
 		Use:   "deregister SERVICE HOST:PORT",
 		Short: "Remove a persistent instance",
-		Long: `Removes a persistent instance, also if it is the last instance of its service. An ephemeral
+		Long: `Removes a persistent instance, even if it is the last instance of its service. An ephemeral
 instance would register again: to hide it from clients, use nactor instance offline.
 
 Exits with 7 if the address has no persistent instance.`,

@@ -41,34 +41,38 @@ func drainCommand() *cobra.Command {
 	c := d.command(d, "offline", &cobra.Command{
 		Use:   "drain ADDRESS",
 		Short: "Take a host offline in all its services",
-		Long: `Lists the instances at an IP address or ip:port, and takes those offline that you
-may write, including those that are still warming up. On a terminal it asks first.
+		Long: `Lists the instances at an IP address or ip:port, and takes them offline in all services
+that you may write. That includes instances that are still warming up. On a terminal, the
+command asks for confirmation first.
 
-The drain lasts until undrain. It outlasts the instances for a week, or for --keep:
-whatever registers at their addresses meanwhile is offline too. The drain of an IP
-address also covers new ports. ` + laterServices + `
-Addresses are reused, so a script that never undrains should pass --keep 1m.
-Running instances stay offline after that time. Run it again to set a new time.
+Running instances stay offline until you run "nactor instance undrain". If they stop, the
+drain is kept until a week after the command, or for the time in --keep. An instance that
+registers at a drained address in that time starts offline. To set a new time, drain again.
+Addresses get reused, so a script that never undrains should pass --keep 1m.
 
-In 1.x mode a drain cannot be kept: an instance is online as soon as it registers
-again, and a --keep of over a minute exits with 8. A rollback to 1.x mode or to Java
-ends the keeping too.
+The drain of an IP address also covers new ports of the host in the same services.
+` + laterServices + `
 
-Drain one host at a time. Two drains at once can take the last instances of a
-service offline, which is noticed only afterwards: exit code 1, and nothing is undone.
+In 1.x mode, a drain cannot be kept: an instance is online as soon as it registers again,
+and the command exits with 8 if --keep is over a minute. After a rollback to 1.x mode or
+to Java Nacos, earlier drains are no longer kept either.
+
+Drain one host at a time. Two drains at once can take the last instances of a service
+offline. The command notices that only afterwards: it exits with 1, and undoes nothing.
 
 ` + hostJSON + `
 
-Exits with 6 if some instances are left, or a reachable node lags: run it again.
-Exits with 7 if the address has no instance, and with 8 if a service would have no
-available one, unless --force is given.`,
+Exits with 6 if some instances were not drained, or a reachable node does not show the
+change yet: run the command again. Exits with 7 if the address has no instance. Without
+--force, exits with 8 if a service would lose its last available (online, healthy, weight
+above 0) instance.`,
 		Example: `  nactor instance drain 10.0.0.5 --dry-run
   nactor instance drain 10.0.0.5 --namespace prod
   nactor instance drain 10.0.0.5 --keep 1m`,
 		Args: cli.OneArg("ADDRESS"),
 	})
 	c.Flags().BoolVar(&d.force, "force", false, "also take the last available instances of a service offline")
-	c.Flags().DurationVar(&d.keep, "keep", defaultKeep, "keep the instances offline for this `duration` even while they are gone")
+	c.Flags().DurationVar(&d.keep, "keep", defaultKeep, "keep the drain for this `duration`, even if the instances stop")
 	c.Args = cobra.MatchAll(c.Args, func(cmd *cobra.Command, _ []string) error {
 		d.keepGiven = cmd.Flags().Changed("keep")
 		if d.keep < time.Second || d.keep > naming.MaxKeep {

@@ -21,7 +21,7 @@ import (
 )
 
 const hostJSON = `--json prints an object with "instances", "in1xMode" and "filtered". If "filtered" is
-true, the host may have more instances, in services that you may not read. If nodes
+true, the host may have more instances, in services that you cannot read. If nodes
 are unreachable, "downNodes" lists them.`
 
 // hostCommand lists the instances at an address, asks for confirmation, and applies an action to each.

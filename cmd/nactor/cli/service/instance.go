@@ -18,6 +18,8 @@ func InstanceCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "instance",
 		Short: "Register instances, take them offline, and remove overrides",
+		Long: `An override is an online state, a weight or metadata that an operator has set for an
+instance. It takes precedence over the value that the application registers.`,
 		Example: `  # In one service
   nactor instance offline orders 10.0.0.5:8080 -g SHOP
 
@@ -34,16 +36,16 @@ func InstanceCommand() *cobra.Command {
 [ipv6]:port, or an IP address for all of its ports. For all services of a host,
 see nactor instance drain.
 
-Exits with 7 if an address has no instance, and with 8 if clients would be left
-without a healthy one, unless --force is given.`,
+Exits with 7 if an address has no instance. Without --force, exits with 8 if clients
+would be left without a healthy instance.`,
 			Example: `  nactor instance offline orders 10.0.0.5:8080 -g SHOP`,
 		}),
 		setEnabledCommand(true, &cobra.Command{
 			Use:   "online SERVICE ADDRESS...",
 			Short: "Show offline instances to clients again",
-			Long: `Shows offline instances to clients again. One that is registered as online is handed
-back to its application, which can then take it offline itself. One that is registered
-as offline is forced online, until nactor instance reset.`,
+			Long: `Shows offline instances to clients again. If the application registered the instance as
+online, the application controls its online state again. If the application registered it
+as offline, the instance is forced online until you run nactor instance reset.`,
 			Example: `  nactor instance online orders 10.0.0.5:8080 -g SHOP`,
 		}),
 		drainCommand(),

@@ -41,7 +41,8 @@ replaces the instance's weight and metadata.
 A health check applies to all persistent instances in a cluster of the service. Without
 the --check flags, the cluster keeps its check, which by default is TCP.
 
-Exits with 8 if that would change the check of other instances, unless --force is given.`,
+Without --force, exits with 8 if the --check flags would change the health check of other
+instances.`,
 		Example: `  nactor instance register mysql 10.0.0.7:3306 --metadata role=primary
   nactor instance register search 10.0.0.8:9200 --weight 2 --check http --check-path /health`,
 		Args: cobra.ExactArgs(2),
@@ -53,7 +54,7 @@ Exits with 8 if that would change the check of other instances, unless --force i
 	f.StringArrayVar(&r.metadata, "metadata", nil, "metadata as `key=value` (repeatable)")
 	f.StringVar(&r.check.kind, "check", "", "`type` of the health check: tcp, http or none")
 	f.StringVar(&r.check.path, "check-path", "", "`path` that must return 200; implies --check http (default: /)")
-	f.Uint16Var(&r.check.port, "check-port", 0, "`port` to check (default: each instance's own)")
+	f.Uint16Var(&r.check.port, "check-port", 0, "`port` to check (default: each instance's port)")
 	f.BoolVar(&r.force, "force", false, "also change the health check of other instances")
 	return r.Command(c)
 }

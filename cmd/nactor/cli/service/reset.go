@@ -27,15 +27,17 @@ func resetCommand() *cobra.Command {
 		Use:   "reset [SERVICE] ADDRESS",
 		Short: "Remove overrides, and hand instances back to their applications",
 		Long: `Removes the online state, weight and metadata that operators have set at an IP address
-or ip:port, in one service or in all. Clients then get what the application has
-registered: see nactor service show. On a terminal it asks first.
+or ip:port, in one service or in all services. Clients then get the values that the
+application has registered, which nactor service show lists. On a terminal, the command
+asks for confirmation first.
 
-A SERVICE is in the namespace public and the group DEFAULT_GROUP, unless you name others.
+With a SERVICE, --namespace defaults to public, and --group to DEFAULT_GROUP.
 
 ` + hostJSON + `
 
-Exits with 6 if some overrides are left, with 7 if the address has no instance, and
-with 8 if a service would have no available one, unless --force is given.`,
+Exits with 6 if some overrides were not removed, and with 7 if the address has no instance.
+Without --force, exits with 8 if a service would lose its last available (online, healthy,
+weight above 0) instance.`,
 		Example: `  nactor instance reset orders 10.0.0.5:8080 -g SHOP
   nactor instance reset 10.0.0.5 --dry-run`,
 		Args: cobra.RangeArgs(1, 2),
@@ -48,7 +50,7 @@ with 8 if a service would have no available one, unless --force is given.`,
 		return run(cmd, args)
 	}
 	c.Flags().StringVarP(&r.Group, "group", "g", "", "only this `group`")
-	c.Flags().BoolVar(&r.force, "force", false, "also if a service loses its last available instances")
+	c.Flags().BoolVar(&r.force, "force", false, "reset even if a service loses its last available instances")
 	return c
 }
 

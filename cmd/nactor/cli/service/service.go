@@ -96,9 +96,10 @@ func (s *serviceScope) explainUnknown(name string, err error) error {
 func serviceListCommand() *cobra.Command {
 	var s serviceScope
 	return s.Scope.Command(&cobra.Command{
-		Use:     "list [TEXT]",
-		Short:   "List the services of a namespace, or those whose names contain TEXT",
-		Long:    "Lists the services of a namespace, or those whose names contain TEXT. Those with an outage come first.",
+		Use:   "list [TEXT]",
+		Short: "List the services of a namespace, or those whose names contain TEXT",
+		Long: "Lists the services of a namespace, or those whose names contain TEXT. Services that\n" +
+			"have an outage (clients, but no available instance) come first.",
 		Example: `  nactor service list --namespace prod`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -135,7 +136,7 @@ func serviceShowCommand() *cobra.Command {
 		Short: "List the instances of a service",
 		Long: `Lists all instances of a service, including offline ones. The column OVERRIDE shows
 what operators have set, and what the application has registered instead.
-A persistent instance that is marked "not checked" keeps its last health.
+A persistent instance that is marked "not checked" keeps its last health state.
 Exits with 7 if the service does not exist.`,
 		Example: `  nactor service show orders -g SHOP`,
 		Args:    cobra.ExactArgs(1),

@@ -31,19 +31,25 @@ func undrainCommand() *cobra.Command {
 		Short: "Bring a host back online in all its services",
 		Long: `Lists the instances at an IP address or ip:port, and lets their applications decide
 again whether they are online. That also works while an application is stopped. A
-weight or metadata that an operator has set stays. On a terminal it asks first.
+weight or metadata that an operator has set stays. On a terminal, the command asks for
+confirmation first.
 
-It then waits, and exits with 0 only once all instances at the address are available
-(online, healthy, weight above 0) on every node that it reaches, and those that were
-stopped during the last drain are back, at any port. Instances that start meanwhile
-are undrained too. When the time is up, it exits with 7 if none runs, otherwise with 6.
-It first waits for the next heartbeat of each 1.x client, which may have been killed.
+The command then waits, and also undrains the instances that start meanwhile. It exits
+with 0 once all of these conditions hold:
+  - All instances at the address are available (online, healthy, weight above 0) on
+    every reachable node.
+  - The instances that stopped during the last drain have registered again, at any port.
+  - Each 1.x client has sent a new heartbeat, because a killed client stays healthy
+    for a while.
+When --wait has passed, it exits with 7 if no instance is running, and otherwise with 6.
 
-It exits with 7 at once if the address has no instance and the timeline knows of none.
-Give --wait to wait for such an address, or for a server that is unreachable.
+The command exits with 7 at once if the address has no instance, and "nactor events" shows
+no earlier instance there. To wait for such an address, or for an unreachable server, pass
+--wait explicitly.
 
-With --wait 0, the exit code 0 means that the drain has ended, not that the host
-serves. It exits with 6 if some instances are left, or are offline without a drain to end.
+With --wait 0, the exit code 0 means that the drain has ended, not that the host is
+available. The exit code is 6 if some instances were not undrained, or if an instance is
+offline although it was not drained.
 
 ` + hostJSON,
 		Example: `  nactor instance undrain 10.0.0.5
@@ -68,7 +74,7 @@ serves. It exits with 6 if some instances are left, or are offline without a dra
 		return newUndrainWait(u).repeat(cmd, timeout)
 	}
 	c.Flags().DurationVar(&timeout, "wait", defaultWait, "wait up to this `duration` until the host's instances are available; 0 only ends the drain")
-	c.Flags().BoolVar(&u.force, "force", false, "also force instances online that are registered as offline")
+	c.Flags().BoolVar(&u.force, "force", false, "also force instances online that their applications have registered as offline")
 	return c
 }
 

@@ -44,11 +44,12 @@ func EventsCommand() *cobra.Command {
 		Use:   "events",
 		Short: "Show what happened, and why",
 		Long: `Prints the latest events of all nodes, oldest first: changes to instances and configs with
-their causes, which clients have received them, and changes to the cluster. You see the
-events of what you may read. See docs/events.md.
+their causes, which clients have received them, and changes to the cluster. You see only
+the events that you have permission to read. See docs/events.md.
 
-A time is an age such as 90s, 2h or 3d, the last time the clock showed 03:12, or a date
-such as "2030-01-31 03:12". It is local unless it has a zone (RFC 3339).`,
+--since and --until take an age such as 90s, 2h or 3d, a time of day such as 03:12 (its
+latest occurrence), or a date such as "2030-01-31 03:12". Times are local, unless they
+include a time zone (RFC 3339).`,
 		Example: `  nactor events --service orders --since 1h
   nactor events --since 03:00 --until 03:15
   nactor events --ip 10.1.2.3 --kind instance.removed,delivery
@@ -83,7 +84,7 @@ such as "2030-01-31 03:12". It is local unless it has a zone (RFC 3339).`,
 	flags.StringVarP(&r.Namespace, "namespace", "n", "", "`namespace`, by ID or name (default: all)")
 	flags.StringVarP(&f.Group, "group", "g", "", "group `name` (default: all)")
 	flags.StringVar(&f.Service, "service", "", "service `name`")
-	flags.StringVar(&f.DataID, "config", "", "config `dataId`; with --service, the events of both")
+	flags.StringVar(&f.DataID, "config", "", "config `dataId`; with --service, show the events of both the config and the service")
 	flags.StringVar(&f.IP, "ip", "", "`address` of an instance, a caller, a subscriber or a node")
 	flags.StringVar(&f.User, "by", "", "`user` who made the change")
 	flags.StringVar(&f.Kinds, "kind", "", "comma-separated `kinds`, such as instance, config.published or node")

@@ -21,10 +21,10 @@ func WebhookCommand() *cobra.Command {
 		Use:   "test",
 		Short: "Send a test message to each webhook",
 		Long: `Makes a node send a test message to each webhook in its settings, and prints the
-results. Any node of a cluster may become the sender, so test each of them.
-It also warns about a namespace filter that matches nothing.
+results. Any node of a cluster may become the sender, so test each node.
+The command also warns about a namespace filter that matches nothing.
 
-It needs an administrator, and exits with 1 if a message was not accepted.`,
+Only an administrator can run it. Exits with 1 if a webhook did not accept its message.`,
 		Example: `  nactor webhook test --server 10.0.0.1:8848`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -26,8 +26,9 @@ func LoginCommand() *cobra.Command {
 send it until it expires.
 
 The password is read from NACTOR_PASSWORD_FILE, NACTOR_PASSWORD, a prompt or stdin.
-Scripts need not run this: if NACTOR_USER and one of those variables are set, each
-command logs in by itself. NACTOR_TOKEN takes precedence over both ways.
+Scripts need not run this command: if NACTOR_USER and one of the password variables are
+set, each command logs in by itself. NACTOR_TOKEN takes precedence over NACTOR_USER and
+over the saved token.
 
 With --oidc you log in at the server's OpenID Connect provider, in a browser on
 this or another machine.`,

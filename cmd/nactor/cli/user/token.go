@@ -15,10 +15,10 @@ func TokenCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "token",
 		Short: "Print an access token, for curl",
-		Long: `Prints the token that the other commands would send: NACTOR_TOKEN, else that of a new
-login as NACTOR_USER, else the one saved by nactor login.
+		Long: `Prints the token that the other commands would send. That is NACTOR_TOKEN if it is set,
+else a new token for NACTOR_USER, else the token that nactor login has saved.
 
-Exits with 1 if there is none, or if the server no longer accepts it.`,
+Exits with 1 if there is no token, or if the server no longer accepts the token.`,
 		Example: `  curl -H @<(echo "Authorization: Bearer $(nactor token)") localhost:8848/nacos/v1/core/cluster/nodes`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -237,9 +237,9 @@ func passwordCommand() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "password NAME",
 		Short: "Change a user's password",
-		Long: `Changes a user's password. Users can change their own, and administrators anyone's.
-The new password is read from NACTOR_PASSWORD, a prompt or stdin; not from
-NACTOR_PASSWORD if the command logs in with that.
+		Long: `Changes a user's password. Users can change their own password, and administrators can
+change anyone's. The new password is read from NACTOR_PASSWORD, a prompt or stdin. If the
+command uses NACTOR_PASSWORD to log in as NACTOR_USER, only the prompt or stdin is read.
 Exits with 7 if the user does not exist.`,
 		Example: `  nactor user password nacos`,
 		Args:    cobra.ExactArgs(1),
@@ -262,9 +262,9 @@ Exits with 7 if the user does not exist.`,
 func revokeTokensCommand() *cobra.Command {
 	return userRemoval((*admin.Client).RevokeTokens, "Tokens revoked for %s\n", &cobra.Command{
 		Use:   "revoke-tokens NAME",
-		Short: "End all tokens of a user",
-		Long: `Ends all tokens of a user, on every node. Restart its applications, so that they log
-in again. The password stays valid: if it has leaked, change it first.
+		Short: "Revoke all tokens of a user",
+		Long: `Revokes all tokens of a user, on every node. Restart the user's applications, so that they
+log in again. The password stays valid: if it has leaked, change it first.
 Exits with 7 if the user does not exist.`,
 		Example: `  nactor user revoke-tokens orders`,
 	})
