@@ -84,7 +84,7 @@ func webhookKeys(c *Config) []Key {
 		{
 			Name: "nactor.webhook.unavailable-delay", Default: "30000",
 			field: into(&c.WebhookDelay, millisAtLeast(1000)),
-			Description: "How long a service must have no available instance (healthy, online and with a weight above 0) " +
+			Description: "How long a service must have no instance that is healthy and online " +
 				"before a webhook reports it, in ms; at least 1000.",
 		},
 	}
