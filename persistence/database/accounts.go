@@ -23,9 +23,14 @@ func (a accounts) Accounts() *auth.Accounts { return a.store.lists.Load().accoun
 // Changed implements [auth.Store].
 func (a accounts) Changed() <-chan struct{} { return a.store.changed.Next() }
 
-// Change implements [auth.Store]. Validation depends on all accounts, so the transaction is
-// serializable: two nodes must not change them concurrently.
+// Change implements [auth.Store].
 func (a accounts) Change(ctx context.Context, c auth.Change) error {
+	return a.store.accountChanges.Change(ctx, c, a.write)
+}
+
+// write is an [auth.WriteFunc]. Validation depends on all accounts, so the transaction is
+// serializable: two nodes must not change them concurrently.
+func (a accounts) write(ctx context.Context, batch auth.Batch) error {
 	if err := a.store.transact(ctx, a.store.opt.QueryTimeout, sql.LevelSerializable, func(q session) error {
 		if !q.hasAccounts() {
 			return abortError{errdefs.Rejected("the database has no users, roles and permissions tables of Nacos: " +
@@ -38,14 +43,14 @@ func (a accounts) Change(ctx context.Context, c auth.Change) error {
 		if err != nil {
 			return err
 		}
-		next, err := auth.NewAccounts(current).Apply(c)
+		next, err := batch.Apply(current, q.applyChange)
 		if err != nil {
 			return abortError{err}
 		}
-		if err := q.replaceAccounts(current, next.Tables()); err != nil {
+		if err := q.replaceAccounts(current, next); err != nil {
 			return err
 		}
-		return q.replaceBindings(c, current.Bindings, next.Stored().Bindings)
+		return q.replaceBindings(current.Bindings, next.Bindings)
 	}); err != nil {
 		return err
 	}

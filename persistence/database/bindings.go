@@ -22,17 +22,23 @@ func (q session) bindings() (all []auth.Binding, err error) {
 	return all, err
 }
 
-// replaceBindings writes what a change did to the bindings.
-func (q session) replaceBindings(c auth.Change, old, next []auth.Binding) error {
-	if q.columns.has(bindingsTable) {
-		return replaceRows(q, bindingsTable, old, next, func(b auth.Binding) []field {
-			return []field{{"username", b.User}, {"hash_digest", b.Hash}, {"account_id", b.AccountID}, {"password_id", b.PasswordID},
-				{"account_cutoff", b.AccountCutoff}, {"password_cutoff", b.PasswordCutoff}}
-		})
-	}
+// applyChange is [auth.Tables.With], but rejects a change that needs the missing table of bindings.
+func (q session) applyChange(t auth.Tables, c auth.Change) (auth.Tables, error) {
+	next, err := t.With(c)
 	rebind, _ := c.(auth.Rebind)
-	if _, revokes := rebind.Change.(auth.RevokeTokens); revokes {
-		return abortError{errdefs.Rejected("the database has no table %s: change the password to end the tokens", bindingsTable)}
+	if _, revokes := rebind.Change.(auth.RevokeTokens); revokes && err == nil && !q.columns.has(bindingsTable) {
+		return t, errdefs.Rejected("the database has no table %s: change the password to end the tokens", bindingsTable)
 	}
-	return nil
+	return next, err
+}
+
+// replaceBindings writes the differences between old and next, if there is a table for them.
+func (q session) replaceBindings(old, next []auth.Binding) error {
+	if !q.columns.has(bindingsTable) {
+		return nil
+	}
+	return replaceRows(q, bindingsTable, old, next, func(b auth.Binding) []field {
+		return []field{{"username", b.User}, {"hash_digest", b.Hash}, {"account_id", b.AccountID}, {"password_id", b.PasswordID},
+			{"account_cutoff", b.AccountCutoff}, {"password_cutoff", b.PasswordCutoff}}
+	})
 }

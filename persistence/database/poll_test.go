@@ -188,3 +188,23 @@ func testAdministrators(t *testing.T, server *databasetest.Server) {
 		t.Errorf("%d of %d administrators were removed", n, len(nodes))
 	}
 }
+
+// testManyAccountChanges makes as many concurrent changes as a restore. As separate serializable
+// transactions, they would deadlock until they time out.
+func testManyAccountChanges(t *testing.T, server *databasetest.Server) {
+	s, stop := open(t, options(t, server.Create(t, "many_account_changes")))
+	defer stop()
+	const users = 64
+	var all sync.WaitGroup
+	for i := range users {
+		all.Go(func() {
+			if err := s.Accounts().Change(t.Context(), auth.CreateUser{User: auth.User{Name: fmt.Sprint("user", i)}}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	all.Wait()
+	if n := len(s.Accounts().Accounts().Tables().Users); n != users {
+		t.Errorf("%d of %d users were created", n, users)
+	}
+}

@@ -110,7 +110,8 @@ type Store struct {
 	keepUsers        atomic.Bool // an empty table of users does not replace the accounts
 	refreshRequested wake.Signal // the next round has work for Run
 
-	changed wake.Broadcast // fires when the lists change
+	changed        wake.Broadcast // fires when the lists change
+	accountChanges auth.Queue
 
 	syncRequested wake.Signal // a caller is waiting for sync
 

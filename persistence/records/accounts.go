@@ -4,15 +4,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"slices"
-	"sync"
 	"sync/atomic"
 
 	"nactor/internal/auth"
 	"nactor/internal/document"
-	"nactor/internal/errdefs"
 	"nactor/internal/sys/wake"
 	"nactor/persistence/file"
 )
@@ -26,18 +22,8 @@ type Accounts struct {
 	changed   wake.Broadcast
 	// last is the document that was last read or computed. A change usually begins with it, and the
 	// watcher gets the one that a local change has just computed.
-	last atomic.Pointer[accountsVersion]
-
-	mu      sync.Mutex
-	waiting []*accountsChange // each belongs to a running call of Change
-	writer  chan struct{}     // a semaphore
-}
-
-// accountsChange is a change that waits to be written.
-type accountsChange struct {
-	auth.Change
-	ctx  context.Context
-	done chan error // capacity 1
+	last  atomic.Pointer[accountsVersion]
+	queue auth.Queue
 }
 
 // accountsVersion is a document with its decoded form.
@@ -62,7 +48,7 @@ const accountsDocument = "accounts"
 
 // OpenAccounts reads the accounts from a store and watches them for changes.
 func OpenAccounts(d Documents) (*Accounts, error) {
-	a := &Accounts{documents: d, writer: make(chan struct{}, 1)}
+	a := &Accounts{documents: d}
 	// If a later version cannot be decoded, the current accounts stay in effect.
 	if err := document.Watch(d, accountsDocument, a.install, func(error) {}); err != nil {
 		return nil, fmt.Errorf("read the users: %w", err)
@@ -112,76 +98,31 @@ func (a *Accounts) Accounts() *auth.Accounts {
 // Changed implements [auth.Store].
 func (a *Accounts) Changed() <-chan struct{} { return a.changed.Next() }
 
-// Change implements [auth.Store]. Each write replaces the whole document, and concurrent writes would
-// conflict. So one caller at a time writes all changes that are waiting, as those of a restore are.
+// Change implements [auth.Store].
 func (a *Accounts) Change(ctx context.Context, c auth.Change) error {
-	own := &accountsChange{c, ctx, make(chan error, 1)}
-	a.mu.Lock()
-	a.waiting = append(a.waiting, own)
-	a.mu.Unlock()
-	select {
-	case err := <-own.done:
-		return err
-	case a.writer <- struct{}{}:
-		if batch := a.take(own); len(batch) > 0 {
-			a.write(ctx, batch)
-		}
-		<-a.writer
-		return <-own.done
-	case <-ctx.Done():
-		a.mu.Lock()
-		defer a.mu.Unlock()
-		a.waiting = slices.DeleteFunc(a.waiting, func(other *accountsChange) bool { return other == own })
-		return errdefs.Unavailable("the change was not written in time: %w; it may still take effect", ctx.Err())
-	}
+	return a.queue.Change(ctx, c, a.write)
 }
 
-// take removes and returns the waiting changes, unless an earlier writer has taken own.
-func (a *Accounts) take(own *accountsChange) (batch []*accountsChange) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if slices.Contains(a.waiting, own) {
-		batch, a.waiting = a.waiting, nil
-	}
-	return batch
-}
-
-// errAllRejected means that each change of a batch has an error of its own.
-var errAllRejected = errors.New("all changes were rejected")
-
-// write applies a batch in order, and reports the outcome to each change.
-func (a *Accounts) write(ctx context.Context, batch []*accountsChange) {
-	rejections := make([]error, len(batch))
-	err := a.documents.UpdateDocument(ctx, accountsDocument, func(old []byte, version uint64) ([]byte, error) {
+func (a *Accounts) write(ctx context.Context, batch auth.Batch) error {
+	return a.documents.UpdateDocument(ctx, accountsDocument, func(old []byte, version uint64) ([]byte, error) {
 		before, err := a.decode(old, version)
 		if err != nil {
 			return nil, err
 		}
-		t, changed := before.accounts.Stored(), false
-		for i, c := range batch {
-			change := c.Change
-			if version == 0 && !changed {
-				change = auth.FirstEver(change)
+		first := version == 0
+		t, err := batch.Apply(before.accounts.Stored(), func(t auth.Tables, c auth.Change) (auth.Tables, error) {
+			if first {
+				c = auth.FirstEver(c)
 			}
-			if expired(c.ctx) { // its caller has given up
-				rejections[i] = errdefs.Unavailable("the change could not be written in time; nothing was changed, try again")
-				continue
-			}
-			t, rejections[i] = t.With(change)
-			changed = changed || rejections[i] == nil
-		}
-		if !changed {
-			return nil, errAllRejected
+			t, err := t.With(c)
+			first = first && err != nil
+			return t, err
+		})
+		if err != nil {
+			return nil, err
 		}
 		return a.encode(t, before)
 	})
-	for i, c := range batch {
-		if err == nil || errors.Is(err, errAllRejected) { // otherwise the update may still be running
-			c.done <- rejections[i]
-		} else {
-			c.done <- err
-		}
-	}
 }
 
 // encode returns the document that follows another.
