@@ -1,6 +1,7 @@
 package file
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -70,6 +71,11 @@ func Unseal(bucket, key, value []byte) ([]byte, error) {
 		return nil, Damaged("record %s/%q has version %d", bucket, key, value[0])
 	}
 	return value[5:], nil
+}
+
+// PayloadHasPrefix reports whether the payload of a value begins with prefix. It does not verify the value.
+func PayloadHasPrefix(value, prefix []byte) bool {
+	return len(value) >= 5 && bytes.HasPrefix(value[5:], prefix)
 }
 
 // Hash returns a record's contribution to the sum in the [Ledger].

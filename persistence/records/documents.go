@@ -93,6 +93,9 @@ func (d *DocumentLog) OnDocument(f func(name string, value []byte, version uint6
 func (d *DocumentLog) NotifyDocument(name string) error {
 	d.notifyLock <- struct{}{}
 	defer func() { <-d.notifyLock }()
+	if d.hasVersion(name, d.notified[name]) {
+		return nil
+	}
 	r, err := d.read(name)
 	if err != nil || r.Version <= d.notified[name] {
 		return err
@@ -105,6 +108,16 @@ func (d *DocumentLog) NotifyDocument(name string) error {
 		f(name, slices.Clone(r.Value), r.Version)
 	}
 	return nil
+}
+
+// hasVersion reports whether a document is known to have a version. It does not decode the document,
+// because a restore asks before each object whether the accounts have changed.
+func (d *DocumentLog) hasVersion(name string, version uint64) (has bool) {
+	err := d.log.View(func(tx *bbolt.Tx) error {
+		has = file.PayloadHasPrefix(tx.Bucket(file.BucketSettings).Get(documentKey(name)), fmt.Appendf(nil, `{"version":%d,`, version))
+		return nil
+	})
+	return has && err == nil
 }
 
 // PutDocument implements [document.Store].

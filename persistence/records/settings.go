@@ -21,9 +21,10 @@ type Settings struct {
 	lock     chan struct{} // held by the change in progress
 	onChange []func(*naming.Switches)
 
-	sum    uint64           // hash of the stored switches; guarded by lock
-	stored *naming.Switches // the switches as stored, without debug values
-	debug  [][2]string      // entries set for this node only, in order; guarded by lock
+	revision []byte           // the stored one when the settings were loaded; guarded by lock
+	sum      uint64           // hash of the stored switches; guarded by lock
+	stored   *naming.Switches // the switches as stored, without debug values
+	debug    [][2]string      // entries set for this node only, in order; guarded by lock
 
 	mayDiffer atomic.Bool // see [Settings.AlignAtNextChange]
 
@@ -49,8 +50,14 @@ func NewSettings(log Log, register func(*Settings), onChange []func(*naming.Swit
 func (s *Settings) load(force bool) error {
 	var switches *naming.Switches
 	var sum uint64
-	namespaces := []naming.Namespace{}
+	var revision []byte
+	unchanged, namespaces := false, []naming.Namespace{}
 	if err := s.log.View(func(tx *bbolt.Tx) (err error) {
+		revision = slices.Clone(tx.Bucket(file.BucketSettings).Get(settingsRevision))
+		unchanged = !force && revision != nil && slices.Equal(revision, s.revision)
+		if unchanged { // a restore reloads before each object
+			return nil
+		}
 		if switches, err = storedSwitches(tx); err != nil {
 			return err
 		}
@@ -63,9 +70,10 @@ func (s *Settings) load(force bool) error {
 			namespaces = append(namespaces, naming.Namespace{ID: string(k), Name: r.Name, Description: r.Description})
 			return nil
 		})
-	}); err != nil {
+	}); err != nil || unchanged {
 		return err
 	}
+	s.revision = revision
 	s.namespaces.Store(&namespaces)
 	if sum == s.sum && !force {
 		return nil
