@@ -150,6 +150,7 @@ type pusher struct {
 	unacked  []*packet // in the order in which their acknowledgements are due
 	timer    *time.Timer
 	armed    bool
+	gzip     *gzip.Writer // reused, because each allocates about a megabyte
 
 	holds     map[list]pushhold.Hold
 	holdsKept int // by the last pruning
@@ -173,7 +174,10 @@ type packet struct {
 
 func newPusher(p *Push) actor.Actor {
 	// ref increases across restarts, and stays exact as a JavaScript number.
-	return &pusher{Push: p, ref: time.Now().UnixMicro(), byAck: map[ack]*packet{}, byTarget: map[target]*packet{}, holds: map[list]pushhold.Hold{}}
+	return &pusher{
+		Push: p, ref: time.Now().UnixMicro(), gzip: gzip.NewWriter(nil),
+		byAck: map[ack]*packet{}, byTarget: map[target]*packet{}, holds: map[list]pushhold.Hold{},
+	}
 }
 
 // Receive implements actor.Actor.
@@ -206,11 +210,11 @@ func (p *pusher) push(n replica.Notice) {
 	if !switches.PushEnabled || view == nil {
 		return
 	}
-	subs := slices.DeleteFunc(p.cfg.Subscribers.Subscribers(n.Key), func(s naming.Subscriber) bool { return s.Connection != "" || s.Polling })
-	if n.New != nil {
-		if p.delaysPoll(view, n.New.Clusters) {
-			return
-		}
+	var subs []naming.Subscriber
+	switch {
+	case n.New == nil:
+		subs = slices.DeleteFunc(p.cfg.Subscribers.Subscribers(n.Key), func(s naming.Subscriber) bool { return s.Connection != "" || s.Polling })
+	case !p.delaysPoll(view, n.New.Clusters):
 		subs = []naming.Subscriber{*n.New}
 	}
 	now := time.Now()
@@ -224,7 +228,7 @@ func (p *pusher) push(n replica.Notice) {
 			}
 			p.ref++
 			pkt = &packet{ref: p.ref}
-			pkt.data = compress(p.cfg.Packet(nil, view, sub.Clusters, switches.DefaultPushCacheMillis, at, p.ref))
+			pkt.data = p.compress(p.cfg.Packet(nil, view, sub.Clusters, switches.DefaultPushCacheMillis, at, p.ref))
 		}
 		byClusters[sub.Clusters] = pkt
 		if pkt == nil {
@@ -317,13 +321,13 @@ func (p *pusher) arm() {
 }
 
 // compress gzips a packet at the same size threshold as Nacos.
-func compress(packet []byte) []byte {
+func (p *pusher) compress(packet []byte) []byte {
 	if len(packet) < gzipThreshold {
 		return packet
 	}
 	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
-	w.Write(packet) // neither fails on a bytes.Buffer
-	w.Close()
+	p.gzip.Reset(&b)
+	p.gzip.Write(packet) // neither fails on a bytes.Buffer
+	p.gzip.Close()
 	return b.Bytes()
 }

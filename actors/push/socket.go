@@ -16,10 +16,11 @@ import (
 )
 
 // Sizes of the queues between the socket's goroutines and the push actor. Overflow is dropped and
-// counted: a lost packet or acknowledgement only costs a retry.
+// counted: a lost packet or acknowledgement only costs a retry. The retry comes 10 s later, so the
+// queues have room for a service to which all clients of a node subscribe.
 const (
-	sendQueue = 4096
-	ackQueue  = 4096
+	sendQueue = 16_384
+	ackQueue  = 16_384
 )
 
 // ack identifies an acknowledgement by its sender and packet.
