@@ -271,20 +271,22 @@ Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 			}
 			defer f.Close()
 			var dates backup.GrayDates
+			counts := map[backup.Kind]int{}
 			var permissions compat.Permissions
 			m.unsupported = func(context.Context) []compat.Finding { return permissions.Findings() }
 			for o, err := range backup.Read(f) {
 				if err != nil {
 					return fmt.Errorf("nothing was restored from %s: %w", args[0], err)
 				}
-				m.putOptions.WithHistory = m.putOptions.WithHistory || o.History != nil
+				counts[o.Kind()]++
 				dates.Add(o)
 				if o.Permission != nil {
 					permissions.Add(*o.Permission)
 				}
 			}
+			m.putOptions.WithHistory = counts[backup.Histories] > 0
 			return m.run(cmd, func(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
-				return readKind(f, kind, &dates)
+				return readKind(f, kind, counts[kind], &dates)
 			})
 		},
 	}
@@ -292,9 +294,14 @@ Exits with 6 if some objects were skipped or rejected; the output lists them.`,
 	return c
 }
 
-// readKind yields the objects of one kind from a backup file.
-func readKind(f io.ReadSeeker, kind backup.Kind, dates *backup.GrayDates) iter.Seq2[*backup.Object, error] {
+// readKind yields the count objects of one kind from a verified backup file. It stops at the last one,
+// because most of a file is the history at its end.
+func readKind(f io.ReadSeeker, kind backup.Kind, count int, dates *backup.GrayDates) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
+		left := count
+		if left == 0 {
+			return
+		}
 		if _, err := f.Seek(0, io.SeekStart); err != nil {
 			yield(nil, err)
 			return
@@ -306,7 +313,8 @@ func readKind(f io.ReadSeeker, kind backup.Kind, dates *backup.GrayDates) iter.S
 			if err == nil && o.Config != nil {
 				dates.Complete(o.Config)
 			}
-			if !yield(o, err) {
+			left--
+			if !yield(o, err) || left == 0 {
 				return
 			}
 		}
