@@ -65,7 +65,7 @@ func (r *request) listHistory() error {
 // A historyLister returns a page of a config's history, and a historyFinder one entry.
 type (
 	historyLister func(k configs.Key, skip, limit int) ([]*configs.HistoryEntry, int, error)
-	historyFinder func(group, dataID string, id int64) (*configs.HistoryEntry, error)
+	historyFinder func(k configs.Key, id int64) (*configs.HistoryEntry, error)
 )
 
 // historyPage responds with a page of the history, converting each entry with render.
@@ -122,7 +122,7 @@ func (r *request) historyEntry(param string, find historyFinder) (*configs.Histo
 		r.setErr(errNotANumber("java.lang.Long", text))
 		return nil, r.err
 	}
-	p, err := find(key.Group, key.DataID, id)
+	p, err := find(key, id)
 	if err != nil || p == nil {
 		return nil, err
 	}

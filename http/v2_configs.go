@@ -129,7 +129,7 @@ func (r *request) versionAfter(p *configs.HistoryEntry) (configVersion, error) {
 		return configVersion{}, err
 	}
 	if next != nil {
-		next, err = r.s.cfg.Configs.HistoryEntry(p.Group, p.DataID, next.ID)
+		next, err = r.s.cfg.Configs.HistoryEntry(p.Key, next.ID)
 		if err != nil || next == nil {
 			return configVersion{}, err
 		}

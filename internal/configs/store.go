@@ -63,11 +63,12 @@ type Store interface {
 	History(key Key, scope HistoryScope, skip, limit int) (list []*HistoryEntry, total int, err error)
 	// HistoryKeys returns the configs that have a history, deleted ones too, in any order.
 	HistoryKeys(HistoryScope) ([]Key, error)
-	// HistoryEntry returns a history entry of a config in any namespace, or nil if there is none.
-	HistoryEntry(group, dataID string, id int64) (*HistoryEntry, error)
+	// HistoryEntry returns a history entry of a config, or else of its namesake in another namespace. It
+	// returns nil if there is none.
+	HistoryEntry(key Key, id int64) (*HistoryEntry, error)
 	// Previous returns the latest update or delete entry of the config with this ID, or nil if
-	// there is none. Gray releases do not count.
-	Previous(group, dataID string, configID int64) (*HistoryEntry, error)
+	// there is none. Gray releases do not count. The namespace is as in HistoryEntry.
+	Previous(key Key, configID int64) (*HistoryEntry, error)
 	// Capacity returns the limits of each scope, which are zero if none were set.
 	Capacity(...Scope) (map[Scope]Capacity, error)
 	// UpdateCapacity edits the current limits of a scope. Retries and errors are as for Change.

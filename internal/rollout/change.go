@@ -31,7 +31,7 @@ func (s *Service) findVersion(k configs.Key, md5 string, entries int) string {
 		if err != nil || listed.MD5 != md5 {
 			continue
 		}
-		if e, _ := s.cfg.Configs.HistoryEntry(k.Group, k.DataID, listed.ID); e != nil {
+		if e, _ := s.cfg.Configs.HistoryEntry(k, listed.ID); e != nil {
 			return s.cfg.Configs.DecryptEntry(e).Content
 		}
 	}

@@ -62,14 +62,14 @@ func (c configStore) HistoryKeys(scope configs.HistoryScope) ([]configs.Key, err
 }
 
 // HistoryEntry implements [configs.Store].
-func (c configStore) HistoryEntry(group, dataID string, id int64) (*configs.HistoryEntry, error) {
-	return c.historyEntry(configs.FullHistory, "nid = ? AND data_id = ? AND group_id = ?", id, dataID, group)
+func (c configStore) HistoryEntry(key configs.Key, id int64) (*configs.HistoryEntry, error) {
+	return c.historyEntry(configs.FullHistory, "nid = ? AND data_id = ? AND group_id = ?", id, key.DataID, key.Group)
 }
 
 // Previous implements [configs.Store].
-func (c configStore) Previous(group, dataID string, configID int64) (*configs.HistoryEntry, error) {
+func (c configStore) Previous(key configs.Key, configID int64) (*configs.HistoryEntry, error) {
 	where := "id = ? AND data_id = ? AND group_id = ? AND op_type <> 'I'" + newestFirst(c.store.opt.Platform) + " LIMIT 1"
-	return c.historyEntry(configs.MainHistory, where, configID, dataID, group)
+	return c.historyEntry(configs.MainHistory, where, configID, key.DataID, key.Group)
 }
 
 func (c configStore) historyEntry(scope configs.HistoryScope, where string, args ...any) (p *configs.HistoryEntry, err error) {

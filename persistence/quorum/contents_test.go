@@ -110,7 +110,7 @@ func TestClusterLargestImport(t *testing.T) {
 			if err != nil || len(history) != 1 {
 				t.Fatalf("%s has %d entries in its history: %v", p.DataID, len(history), err)
 			}
-			if first, err := s.HistoryEntry("G", p.DataID, history[0].ID); err != nil || first.Content != p.Content {
+			if first, err := s.HistoryEntry(p.Key, history[0].ID); err != nil || first.Content != p.Content {
 				t.Errorf("the history of %s lacks its content: %v", p.DataID, err)
 			}
 		}

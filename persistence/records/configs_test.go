@@ -48,7 +48,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	if err != nil || total != maxHistory {
 		t.Fatalf("%d entries, %v", total, err)
 	}
-	if p, err := s.HistoryEntry("G", "busy", list[0].ID); err != nil || p.Content != fmt.Sprint(changes-2) {
+	if p, err := s.HistoryEntry(configs.NewKey("", "G", "busy"), list[0].ID); err != nil || p.Content != fmt.Sprint(changes-2) {
 		t.Errorf("the newest is %+v, %v", p, err)
 	}
 }

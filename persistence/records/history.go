@@ -221,12 +221,12 @@ func (c *ConfigStore) HistoryKeys(scope configs.HistoryScope) ([]configs.Key, er
 	return slices.Collect(maps.Keys(keys)), nil
 }
 
-// historyQuery selects entries of a config, in any namespace.
+// historyQuery selects entries of a config, or of its namesakes in other namespaces.
 type historyQuery struct {
-	scope         configs.HistoryScope
-	group, dataID string
-	keySuffix     []byte // other entries are not decoded
-	match         func(*configs.HistoryEntry) bool
+	scope     configs.HistoryScope
+	key       configs.Key
+	keySuffix []byte // other entries are not decoded
+	match     func(*configs.HistoryEntry) bool
 }
 
 // findHistory returns the newest entry that matches, or nil.
@@ -246,32 +246,35 @@ func (c *ConfigStore) findHistory(q historyQuery) (found *configs.HistoryEntry, 
 		return err
 	}
 	err = c.log.View(func(tx *bbolt.Tx) error {
-		for _, kind := range historyPrefixes(q.scope) {
-			prefix := []byte(kind + q.dataID + "\x00" + q.group + "\x00")
-			if err := ForEachWithPrefix(tx.Bucket(file.BucketSettings), prefix, visit); err != nil {
-				return err
+		// Hundreds of namespaces may have an application.yaml, so the config's own entries come first.
+		for _, namespace := range []string{q.key.Namespace + "\x00", ""} {
+			for _, kind := range historyPrefixes(q.scope) {
+				prefix := []byte(kind + q.key.DataID + "\x00" + q.key.Group + "\x00" + namespace)
+				if err := ForEachWithPrefix(tx.Bucket(file.BucketSettings), prefix, visit); err != nil || found != nil {
+					return err
+				}
 			}
 		}
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("read the history of %s/%s: %w", q.group, q.dataID, err)
+		return nil, fmt.Errorf("read the history of %s/%s: %w", q.key.Group, q.key.DataID, err)
 	}
 	return found, nil
 }
 
 // HistoryEntry implements [configs.Store].
-func (c *ConfigStore) HistoryEntry(group, dataID string, id int64) (*configs.HistoryEntry, error) {
+func (c *ConfigStore) HistoryEntry(key configs.Key, id int64) (*configs.HistoryEntry, error) {
 	return c.findHistory(historyQuery{
-		scope: configs.FullHistory, group: group, dataID: dataID, keySuffix: historyKey(nil, id),
+		scope: configs.FullHistory, key: key, keySuffix: historyKey(nil, id),
 		match: func(p *configs.HistoryEntry) bool { return p.ID == id },
 	})
 }
 
 // Previous implements [configs.Store].
-func (c *ConfigStore) Previous(group, dataID string, configID int64) (*configs.HistoryEntry, error) {
+func (c *ConfigStore) Previous(key configs.Key, configID int64) (*configs.HistoryEntry, error) {
 	return c.findHistory(historyQuery{
-		scope: configs.MainHistory, group: group, dataID: dataID,
+		scope: configs.MainHistory, key: key,
 		match: func(p *configs.HistoryEntry) bool { return p.ConfigID == configID && p.Op != configs.Inserted },
 	})
 }

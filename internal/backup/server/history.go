@@ -42,7 +42,7 @@ func (s *Server) listHistory(after string) (out []*backup.Object, err error) {
 		var h *backup.History
 		size, count := 0, 0 // of h
 		for _, p := range sortedAfter(slices.Values(list), objectID, after) {
-			p, err = s.Configs.HistoryEntry(key.Group, key.DataID, p.ID)
+			p, err = s.Configs.HistoryEntry(key, p.ID)
 			if err != nil {
 				return nil, err
 			}

@@ -79,7 +79,7 @@ func TestHistoryIsRestored(t *testing.T) {
 	if !reflect.DeepEqual(listAll(t, to), want) {
 		t.Error("the restored history differs")
 	}
-	if p, err := to.Configs.Previous("G", "a", to.Configs.Entry(large.Key).Main.ID); err != nil || p == nil || p.Content[0] != '5' {
+	if p, err := to.Configs.Previous(large.Key, to.Configs.Entry(large.Key).Main.ID); err != nil || p == nil || p.Content[0] != '5' {
 		t.Errorf("the previous content is not found: %v", err)
 	}
 }

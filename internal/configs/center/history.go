@@ -59,13 +59,13 @@ func (s *Service) AddHistory(ctx context.Context, k configs.Key, entries []*conf
 }
 
 // HistoryEntry returns a history entry of a config in any namespace, or nil if there is none.
-func (s *Service) HistoryEntry(group, dataID string, id int64) (*configs.HistoryEntry, error) {
-	return s.cfg.Store.HistoryEntry(group, dataID, id)
+func (s *Service) HistoryEntry(k configs.Key, id int64) (*configs.HistoryEntry, error) {
+	return s.cfg.Store.HistoryEntry(k, id)
 }
 
 // Previous returns a config as it was before its last change, or nil if there is no such entry.
-func (s *Service) Previous(group, dataID string, configID int64) (*configs.HistoryEntry, error) {
-	return s.cfg.Store.Previous(group, dataID, configID)
+func (s *Service) Previous(k configs.Key, configID int64) (*configs.HistoryEntry, error) {
+	return s.cfg.Store.Previous(k, configID)
 }
 
 // recentEntries is how many history entries are searched for an earlier version.

@@ -167,15 +167,17 @@ func first(list []*configs.HistoryEntry) *configs.HistoryEntry {
 }
 
 // HistoryEntry implements [configs.Store].
-func (m *Memory) HistoryEntry(group, dataID string, id int64) (*configs.HistoryEntry, error) {
-	return first(m.find(func(p *configs.HistoryEntry) bool { return p.ID == id && p.Group == group && p.DataID == dataID })), nil
+func (m *Memory) HistoryEntry(key configs.Key, id int64) (*configs.HistoryEntry, error) {
+	return first(m.find(func(p *configs.HistoryEntry) bool {
+		return p.ID == id && p.Group == key.Group && p.DataID == key.DataID
+	})), nil
 }
 
 // Previous implements [configs.Store].
-func (m *Memory) Previous(group, dataID string, configID int64) (*configs.HistoryEntry, error) {
+func (m *Memory) Previous(key configs.Key, configID int64) (*configs.HistoryEntry, error) {
 	return first(m.find(func(p *configs.HistoryEntry) bool {
 		replaced := p.Variant == configs.Main && p.Op != configs.Inserted
-		return replaced && p.ConfigID == configID && p.Group == group && p.DataID == dataID
+		return replaced && p.ConfigID == configID && p.Group == key.Group && p.DataID == key.DataID
 	})), nil
 }
 

@@ -201,7 +201,7 @@ func checkHistory(t *testing.T, s configs.Store, key configs.Key, id, at int64) 
 	if page, total, err := s.History(key, configs.MainHistory, 1, 10); err != nil || total != 2 || len(page) != 1 || page[0].ID != list[1].ID {
 		t.Errorf("the second page: %+v, %d, %v", page, total, err)
 	}
-	p, err := s.HistoryEntry(key.Group, key.DataID, list[0].ID)
+	p, err := s.HistoryEntry(key, list[0].ID)
 	if err != nil || p == nil || !strings.HasPrefix(p.Content, "line\r\n") || p.Key != key || p.MD5 != configs.MD5(p.Content) || p.EncryptedDataKey != "key=" {
 		t.Errorf("an entry: %+v, %v", p, err)
 	}
@@ -209,10 +209,13 @@ func checkHistory(t *testing.T, s configs.Store, key configs.Key, id, at int64) 
 	if got, _ := configs.ParseExtInfo(p.ExtInfo); got != want || p.Type != "word" {
 		t.Errorf("the attributes of an entry: %s, type %q", p.ExtInfo, p.Type)
 	}
-	if other, err := s.HistoryEntry("other", key.DataID, list[0].ID); other != nil || err != nil {
+	if other, err := s.HistoryEntry(configs.NewKey(key.Namespace, "other", key.DataID), list[0].ID); other != nil || err != nil {
 		t.Errorf("entry under another group: %+v, %v", other, err)
 	}
-	if q, err := s.Previous(key.Group, key.DataID, id); err != nil || !reflect.DeepEqual(q, p) {
+	if q, err := s.HistoryEntry(configs.NewKey("other", key.Group, key.DataID), list[0].ID); err != nil || !reflect.DeepEqual(q, p) {
+		t.Errorf("entry under another namespace: %+v, %v", q, err)
+	}
+	if q, err := s.Previous(key, id); err != nil || !reflect.DeepEqual(q, p) {
 		t.Errorf("Previous: %+v, %v", q, err)
 	}
 }
@@ -224,7 +227,7 @@ func checkGrayHistory(t *testing.T, s configs.Store, key configs.Key) {
 	if err != nil || total != 4 || len(list) != 2 || list[0].Variant.Tag() != "blue" || list[1].Variant != configs.Beta {
 		t.Fatalf("the full history: %+v, %d, %v", list, total, err)
 	}
-	p, err := s.HistoryEntry(key.Group, key.DataID, list[1].ID)
+	p, err := s.HistoryEntry(key, list[1].ID)
 	if err != nil || p == nil || p.Variant != configs.Beta || p.Op != configs.Inserted || p.Content != "beta" {
 		t.Fatalf("the start of a beta release: %+v, %v", p, err)
 	}
