@@ -17,6 +17,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/configs/archive"
+	"nactor/internal/configs/center"
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
 	"nactor/internal/sys/jsonlimit"
@@ -43,7 +44,7 @@ func (r *request) exportConfigs() error {
 			return nil
 		}
 	} else {
-		found, _, err := r.configPage(true, nil, nil, 1, math.MaxInt)
+		found, _, err := r.configPage(true, nil, center.Order{}, 1, math.MaxInt)
 		if err != nil {
 			return err
 		}

@@ -1,7 +1,6 @@
 package http
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -11,7 +10,6 @@ import (
 	"nactor/internal/configs/syntax"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
-	"nactor/internal/sys/ipaddr"
 )
 
 // Config endpoints that only Nactor's console uses.
@@ -36,30 +34,18 @@ type configStatus struct {
 	HasGrayRelease bool   `json:"hasGrayRelease"`
 }
 
-// configOrders are the values of the sortBy parameter.
-var configOrders = map[string]func(a, b center.SearchResult) int{
-	"dataId":   func(a, b center.SearchResult) int { return cmp.Compare(a.DataID, b.DataID) },
-	"modified": func(a, b center.SearchResult) int { return cmp.Compare(a.Modified, b.Modified) },
-	"author": func(a, b center.SearchResult) int {
-		return cmp.Or(cmp.Compare(a.User, b.User), ipaddr.Compare(a.IP, b.IP))
-	},
-}
+// sortFields are the values of the sortBy parameter.
+var sortFields = map[string]center.Field{"dataId": center.ByDataID, "modified": center.ByModified, "author": center.ByAuthor}
 
-// configOrder reads the sortBy parameter, in which a leading minus reverses the order. It returns nil
-// if there is none.
-func (r *request) configOrder() func(a, b center.SearchResult) int {
+// configOrder reads the sortBy parameter, in which a leading minus reverses the order.
+func (r *request) configOrder() center.Order {
 	param := r.stringOr("sortBy", "")
-	name, descending := strings.CutPrefix(param, "-")
-	compare := configOrders[name]
-	switch {
-	case param != "" && compare == nil:
+	name, reversed := strings.CutPrefix(param, "-")
+	field, known := sortFields[name]
+	if param != "" && !known {
 		r.setErr(errdefs.Invalid("sortBy must be dataId, modified or author, with a leading - for descending order"))
-	case param == "dataId": // the order of the keys
-		return nil
-	case descending:
-		return func(a, b center.SearchResult) int { return compare(b, a) }
 	}
-	return compare
+	return center.Order{By: field, Reversed: reversed}
 }
 
 // checkSyntax validates content by its type or its data ID, and reports the line of the first error.

@@ -271,8 +271,8 @@ func (r *request) configSearch(blur bool) configs.Search {
 }
 
 // configPage runs the request's search, including its filters on type and content, and returns one page
-// and the total. alsoTypes, if not empty, is one more filter. order is nil for the order of the keys.
-func (r *request) configPage(blur bool, alsoTypes []string, order func(a, b center.SearchResult) int, no, size int) (page []center.SearchResult, total int, err error) {
+// and the total. alsoTypes, if not empty, is one more filter.
+func (r *request) configPage(blur bool, alsoTypes []string, order center.Order, no, size int) (page []center.SearchResult, total int, err error) {
 	q, text := r.configSearch(blur), r.stringOr("config_detail", "")
 	if r.err != nil {
 		return nil, 0, r.err
@@ -282,8 +282,8 @@ func (r *request) configPage(blur bool, alsoTypes []string, order func(a, b cent
 		types = configs.SplitList(string(r.raw("types")))
 	}
 	readsAll := r.allowsConfig(auth.Read, keyPattern(q.Namespace, "", "")[0])
-	if readsAll && len(types)+len(alsoTypes) == 0 && text == "" && order == nil {
-		page, total = r.s.cfg.Configs.SearchPage(q, no, size)
+	if readsAll && len(types)+len(alsoTypes) == 0 && text == "" {
+		page, total = r.s.cfg.Configs.SearchPage(q, order, no, size)
 		return page, total, nil
 	}
 	among := func(types []string, t string) bool { return len(types) == 0 || slices.Contains(types, t) }
@@ -291,14 +291,7 @@ func (r *request) configPage(blur bool, alsoTypes []string, order func(a, b cent
 	if text != "" {
 		found, err = r.filterByContent(found, text)
 	}
-	if order != nil {
-		slices.SortFunc(found, func(a, b center.SearchResult) int {
-			if c := order(a, b); c != 0 {
-				return c
-			}
-			return a.Key.Compare(b.Key)
-		})
-	}
+	order.Sort(found)
 	return pageOf(found, no, size), len(found), err
 }
 

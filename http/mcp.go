@@ -9,6 +9,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/configs"
+	"nactor/internal/configs/center"
 	"nactor/internal/errdefs"
 	"nactor/internal/events"
 	"nactor/internal/mcp"
@@ -60,7 +61,7 @@ func (r *request) mcpNamespaces() []string {
 		return nil
 	}
 	list := slices.DeleteFunc(r.s.cfg.Configs.Namespaces(), func(ns string) bool {
-		_, servers := r.s.cfg.Configs.SearchPage(configs.Search{Namespace: ns, Group: mcp.VersionsGroup}, 1, 0)
+		_, servers := r.s.cfg.Configs.SearchPage(configs.Search{Namespace: ns, Group: mcp.VersionsGroup}, center.Order{}, 1, 0)
 		return servers == 0 || !r.canListMCP(r.mcpSession(ns))
 	})
 	slices.Sort(list)

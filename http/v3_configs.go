@@ -111,7 +111,7 @@ func (r *request) updateConfigMetadata() error {
 func (r *request) searchConfigsV3() error {
 	no, size := r.pageParams()
 	types := configs.SplitList(r.stringOr("type", ""))
-	page, total, err := r.configPage(r.stringOr("search", "blur") == "blur", types, nil, no, size)
+	page, total, err := r.configPage(r.stringOr("search", "blur") == "blur", types, center.Order{}, no, size)
 	if err != nil {
 		return err
 	}

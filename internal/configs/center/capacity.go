@@ -42,7 +42,7 @@ func (s *Service) used(scope configs.Scope) int {
 	if scope.Namespace != "" {
 		return s.Count(scope.Namespace)
 	}
-	_, n := s.SearchPage(configs.Search{Group: scope.Group}, 1, 0)
+	_, n := s.SearchPage(configs.Search{Group: scope.Group}, Order{}, 1, 0)
 	return n
 }
 

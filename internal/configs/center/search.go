@@ -1,6 +1,7 @@
 package center
 
 import (
+	"cmp"
 	"iter"
 	"maps"
 	"slices"
@@ -19,46 +20,40 @@ type SearchResult struct {
 	*configs.Summary
 }
 
-// index has the main configs in two orders. In one of them, the configs of a namespace, of a group or
-// with a data ID are adjacent, and sorted by key.
+// index has the main configs, sorted by each field. In one of the trees, the configs of a namespace, of a
+// group or with a data ID are adjacent, and sorted by key.
 type index struct {
-	byDataID, byGroup *btree.BTreeG[*SearchResult]
-	revision          uint64                     // counts the changes
-	recent            [recentChanges]configs.Key // by revision, as a ring
+	by       [fields]*btree.BTreeG[*SearchResult]
+	revision uint64                     // counts the changes
+	recent   [recentChanges]configs.Key // by revision, as a ring
 }
 
 // recentChanges is how far [Service.ChangedSince] reaches back.
 const recentChanges = 1024
 
-// fields returns the fields of a key, the most significant first.
-type fields func(*configs.Key) [3]string
-
-func dataIDFirst(k *configs.Key) [3]string { return [3]string{k.Namespace, k.DataID, k.Group} }
-func groupFirst(k *configs.Key) [3]string  { return [3]string{k.Namespace, k.Group, k.DataID} }
-
-func newIndex() index {
-	tree := func(of fields) *btree.BTreeG[*SearchResult] {
-		return btree.NewBTreeGOptions(func(a, b *SearchResult) bool {
-			x, y := of(&a.Key), of(&b.Key)
-			return slices.Compare(x[:], y[:]) < 0
-		}, btree.Options{NoLocks: true})
+func newIndex() (x index) {
+	for f := range fields {
+		x.by[f] = btree.NewBTreeGOptions(func(a, b *SearchResult) bool { return f.compare(a, b) < 0 }, btree.Options{NoLocks: true})
 	}
-	return index{byDataID: tree(dataIDFirst), byGroup: tree(groupFirst)}
+	return x
 }
 
-// put records a key's new entry, which may be nil.
-func (x *index) put(k configs.Key, e *configs.Entry) {
+// put replaces a key's entry. Either entry may be nil.
+func (x *index) put(k configs.Key, old, e *configs.Entry) {
 	x.recent[x.revision%recentChanges] = k
 	x.revision++
-	item := &SearchResult{Key: k}
-	if e == nil || e.Main == nil {
-		x.byDataID.Delete(item)
-		x.byGroup.Delete(item)
-		return
+	if old != nil && old.Main != nil {
+		item := &SearchResult{k, old.Main}
+		for _, tree := range x.by {
+			tree.Delete(item)
+		}
 	}
-	item.Summary = e.Main
-	x.byDataID.Set(item)
-	x.byGroup.Set(item)
+	if e != nil && e.Main != nil {
+		item := &SearchResult{k, e.Main}
+		for _, tree := range x.by {
+			tree.Set(item)
+		}
+	}
 }
 
 // span is a range of positions in one order.
@@ -67,24 +62,23 @@ type span struct {
 	begin, end int
 }
 
-// narrow returns the configs that may match q, and whether all of them do.
+// narrow returns the configs that may match q, sorted by key, and whether all of them do.
 func (x *index) narrow(q configs.Search) (_ span, exact bool) {
 	isName := func(pattern string) bool { return pattern != "" && (!q.Blur || !strings.Contains(pattern, "*")) }
 	isAny := func(pattern string) bool { return pattern == "" || (q.Blur && pattern == "*") }
-	tree, of, prefix := x.byDataID, fields(dataIDFirst), []string{q.Namespace}
+	tree, compareName := x.by[ByDataID], func(*SearchResult) int { return 0 }
 	switch {
 	case isName(q.DataID):
-		prefix, exact = append(prefix, q.DataID), isAny(q.Group)
+		compareName, exact = func(c *SearchResult) int { return strings.Compare(c.DataID, q.DataID) }, isAny(q.Group)
 	case isName(q.Group):
-		tree, of = x.byGroup, groupFirst
-		prefix, exact = append(prefix, q.Group), isAny(q.DataID)
+		tree = x.by[byGroup]
+		compareName, exact = func(c *SearchResult) int { return strings.Compare(c.Group, q.Group) }, isAny(q.DataID)
 	default:
 		exact = isAny(q.Group) && isAny(q.DataID)
 	}
 	compare := func(i int) int {
-		item, _ := tree.GetAt(i)
-		all := of(&item.Key)
-		return slices.Compare(all[:len(prefix)], prefix)
+		c, _ := tree.GetAt(i)
+		return cmp.Or(strings.Compare(c.Namespace, q.Namespace), compareName(c))
 	}
 	begin := sort.Search(tree.Len(), func(i int) bool { return compare(i) >= 0 })
 	end := sort.Search(tree.Len(), func(i int) bool { return compare(i) > 0 })
@@ -117,18 +111,30 @@ func (s *Service) Search(q configs.Search) []SearchResult {
 	return slices.Collect(candidates.matching(q))
 }
 
-// SearchPage returns page no (from 1) of [Service.Search], and the total. The configs of a namespace or
-// a group are not scanned unless there is another filter.
-func (s *Service) SearchPage(q configs.Search, no, size int) (page []SearchResult, total int) {
+// SearchPage returns page no (from 1) of the matching configs, and their total. It scans neither a whole
+// namespace, nor a whole group in the order of the keys.
+func (s *Service) SearchPage(q configs.Search, order Order, no, size int) (page []SearchResult, total int) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	candidates, exact := s.index.narrow(q)
-	if !exact {
-		return naming.PageOf(candidates.matching(q), no, size)
-	}
+	candidates, indexed := s.index.narrow(q)
 	total = candidates.end - candidates.begin
+	if !indexed || order.By != ByDataID && total < s.counts[q.Namespace] {
+		found := slices.Collect(candidates.matching(q))
+		order.Sort(found)
+		return naming.PageOf(slices.Values(found), no, size)
+	}
+	if order.By != ByDataID {
+		candidates.tree = s.index.by[order.By]
+	}
 	begin, end := naming.PageBounds(total, no, size)
-	return slices.Collect(span{candidates.tree, candidates.begin + begin, candidates.begin + end}.matching(q)), total
+	if order.Reversed {
+		begin, end = total-end, total-begin
+	}
+	page = slices.Collect(span{candidates.tree, candidates.begin + begin, candidates.begin + end}.matching(q))
+	if order.Reversed {
+		slices.Reverse(page)
+	}
+	return page, total
 }
 
 // ChangedSince returns the current revision, and the keys that may have changed since an earlier one.

@@ -33,7 +33,7 @@ func TestSearchEqualsScan(t *testing.T) {
 		case 1:
 			err = s.Publish(t.Context(), &configs.Publish{Name: name.Key.Tagged("t"), Content: fmt.Sprint(i)})
 		default:
-			err = s.Publish(t.Context(), &configs.Publish{Name: name, Content: fmt.Sprint(i), AppName: new(pick("x", "y"))})
+			err = s.Publish(t.Context(), &configs.Publish{Name: name, Content: fmt.Sprint(i), AppName: new(pick("x", "y")), By: configs.Author{User: pick("u", "v")}})
 			published[name.Key] = true
 		}
 		if err != nil {
@@ -53,10 +53,12 @@ func TestSearchEqualsScan(t *testing.T) {
 				deleted = append(deleted, k)
 			}
 		}
+		order := center.Order{By: center.Field(random.IntN(3)), Reversed: random.IntN(2) == 0}
+		order.Sort(matching)
 		no, size := 1+random.IntN(3), random.IntN(5)
 		want, wantTotal := naming.PageOf(slices.Values(matching), no, size)
-		if got, total := s.SearchPage(q, no, size); total != wantTotal || !slices.Equal(got, want) {
-			t.Fatalf("page %d of %+v: got %v of %d, want %v of %d", no, q, got, total, want, wantTotal)
+		if got, total := s.SearchPage(q, order, no, size); total != wantTotal || !slices.Equal(got, want) {
+			t.Fatalf("page %d of %+v by %v: got %v of %d, want %v of %d", no, q, order, got, total, want, wantTotal)
 		}
 		got, err := s.Deleted(q.Namespace)
 		if slices.SortFunc(got, configs.Key.Compare); err != nil || !slices.Equal(got, deleted) {

@@ -304,7 +304,7 @@ func (s *Service) put(k configs.Key, e *configs.Entry, withdrawn withdrawal, u *
 			s.counts[k.Namespace]++
 		}
 	}
-	s.index.put(k, e)
+	s.index.put(k, old, e)
 	if e != nil && !exists {
 		s.grayOnly[k] = struct{}{}
 	} else {
