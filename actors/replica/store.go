@@ -24,6 +24,8 @@ type Views struct {
 	names  names
 	hosts  hostIndex
 
+	irregular irregularIndex
+
 	stored [naming.RevisionSlots]atomic.Pointer[naming.Revision]
 
 	services, instances, subscribers atomic.Int64
@@ -293,7 +295,7 @@ func (s *Views) EachUDPSubscription(visit func(naming.Key, netip.AddrPort)) {
 	for i := range s.shards {
 		sh := &s.shards[i]
 		sh.RLock()
-		for key, e := range sh.entries {
+		for key, e := range sh.expiring {
 			for id := range e.subs.byID {
 				visit(key, id.addr)
 			}

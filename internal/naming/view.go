@@ -119,6 +119,11 @@ func (v *View) HasAvailable() bool {
 	return false
 }
 
+// Regular reports whether a service has instances, all of them available, and no override.
+func (v *View) Regular() bool {
+	return len(v.Instances) > 0 && len(v.Overrides) == 0 && !slices.ContainsFunc(v.Instances, func(in *Instance) bool { return !in.Available() })
+}
+
 type clusterCount struct {
 	cluster string
 	count   int
