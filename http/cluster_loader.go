@@ -38,6 +38,8 @@ func loaderRows() []row {
 type Loader interface {
 	// Clients returns the clients of this node, sorted by ID.
 	Clients() []Client
+	// Count returns the number of those clients.
+	Count() int
 	// Client returns the one of them with an ID.
 	Client(id string) (c Client, found bool)
 	// Loads returns the client counts of the nodes that serve 2.x clients and respond before ctx

@@ -54,6 +54,8 @@ func (c *fakeLoader) Clients() []Client {
 	}}
 }
 
+func (c *fakeLoader) Count() int { return len(c.Clients()) }
+
 func (c *fakeLoader) Loads(context.Context) []ClientLoad { return slices.Clone(c.loads) }
 
 func (c *fakeLoader) Reset(id, redirect string) { c.record("reset %s to %q", id, redirect) }

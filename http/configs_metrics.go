@@ -24,6 +24,6 @@ func (m configMonitor) Collect(ch chan<- prometheus.Metric) {
 	gauge("publish", int(writes))
 	ch <- prometheus.MustNewConstMetric(listenedDesc, prometheus.GaugeValue, float64(m.s.cfg.Configs.ListenCount()), "all")
 	if l := m.s.cfg.Loader; l != nil {
-		ch <- prometheus.MustNewConstMetric(monitorDesc, prometheus.GaugeValue, float64(len(l.Clients())), "core", "longConnection")
+		ch <- prometheus.MustNewConstMetric(monitorDesc, prometheus.GaugeValue, float64(l.Count()), "core", "longConnection")
 	}
 }

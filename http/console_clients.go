@@ -39,7 +39,7 @@ func (r *request) showClients() error {
 	if r.err != nil {
 		return r.err
 	}
-	if !offlineOnly && !r.canReadAll() {
+	if !offlineOnly && !r.readsAll() {
 		if err := r.reserveAllClients(len(r.s.members())); err != nil {
 			return err
 		}
@@ -65,11 +65,15 @@ func (r *request) showClients() error {
 // clientHosts returns the addresses of the clients that the caller may see, sorted. The caller must not
 // modify the result.
 func (r *request) clientHosts(ctx context.Context, offlineOnly bool) (hosts []string, coverage naming.Coverage) {
-	if !offlineOnly && r.canReadAll() {
+	if !offlineOnly && r.readsAll() {
 		return r.s.cfg.Audience.Hosts(ctx)
 	}
+	services := r.s.cfg.Reader.Services("")
+	if offlineOnly {
+		services = slices.Values(r.s.cfg.Irregular())
+	}
 	found := map[string]bool{}
-	for v := range r.s.views(r.readable(r.s.cfg.Reader.Services(""))) {
+	for v := range r.s.views(r.readable(services)) {
 		for _, in := range offlineInstancesOf(v) {
 			found[in.ip] = true
 		}

@@ -156,7 +156,7 @@ type offlineInstance struct {
 }
 
 func (s *Server) offlineInstances() (list []offlineInstance) {
-	for v := range s.views(s.cfg.Reader.Services("")) {
+	for v := range s.views(slices.Values(s.cfg.Irregular())) {
 		list = append(list, offlineInstancesOf(v)...)
 	}
 	return list

@@ -67,6 +67,16 @@ func (s *Server) viewOrLost(key naming.Key, lost outages) *naming.View {
 	return v
 }
 
+// countUnlisted counts the services in lost that [naming.Reader.ServicePage] omits from a namespace.
+func (s *Server) countUnlisted(namespace string, lost outages, nonEmpty bool) (n int) {
+	for k := range lost {
+		if v := s.cfg.Reader.View(k); k.Namespace == namespace && (v == nil || nonEmpty && len(v.Instances) == 0) {
+			n++
+		}
+	}
+	return n
+}
+
 // servicesAndLost yields the services of a namespace in order, with those in lost.
 func (s *Server) servicesAndLost(namespace string, lost outages) iter.Seq[naming.Key] {
 	return func(yield func(naming.Key) bool) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -96,15 +97,32 @@ func (s *Server) healthOfAll(list iter.Seq[naming.Key], lost outages) iter.Seq[s
 	}
 }
 
-// sortWorstFirst yields the services, least healthy first.
-func (s *Server) sortWorstFirst(list iter.Seq[naming.Key], lost outages) iter.Seq[naming.Key] {
-	return func(yield func(naming.Key) bool) {
-		for _, c := range slices.SortedFunc(s.healthOfAll(list, lost), worstFirst) {
-			if !yield(c.key) {
-				return
-			}
+// irregularAndLost yields, in order, the services of a namespace that are irregular or in lost. All
+// others are healthy.
+func (s *Server) irregularAndLost(namespace string, lost outages) iter.Seq[naming.Key] {
+	keys := slices.DeleteFunc(slices.AppendSeq(s.cfg.Irregular(), maps.Keys(lost)), func(k naming.Key) bool { return k.Namespace != namespace })
+	slices.SortFunc(keys, naming.Key.Compare)
+	return slices.Values(slices.Compact(keys))
+}
+
+// sortWorstFirst yields the services of a namespace, least healthy first. It iterates over the healthy
+// services only as far as the caller does. Without withHealthy, it omits them and the empty services.
+func (s *Server) sortWorstFirst(namespace string, lost outages, withHealthy bool) iter.Seq[naming.Key] {
+	var before, after []naming.Key // the healthy services
+	moved := map[naming.Key]bool{}
+	for _, c := range slices.SortedFunc(s.healthOfAll(s.irregularAndLost(namespace, lost), lost), worstFirst) {
+		switch {
+		case c.rank() < 2:
+			before, moved[c.key] = append(before, c.key), true
+		case c.rank() > 2:
+			after, moved[c.key] = append(after, c.key), true
 		}
 	}
+	if !withHealthy {
+		return slices.Values(before)
+	}
+	healthy := filterSeq(s.cfg.Reader.Services(namespace), func(k naming.Key) bool { return !moved[k] })
+	return concatSeq(slices.Values(before), healthy, slices.Values(after))
 }
 
 // Values of the health parameter: services with an unhealthy instance, and those with no
@@ -130,7 +148,7 @@ func (c serviceHealth) matches(health string) bool {
 	return health == "" || c.outage || health != inOutage && c.rank() == 0 || health == someUnhealthy && c.rank() == 1
 }
 
-// Only the least healthy services are listed. Finding them takes a scan of all services and
+// Only the least healthy services are listed. Finding them visits all changed partitions and
 // consoles poll constantly, so the result is cached briefly.
 const (
 	maxUnhealthyListed = 20
@@ -139,7 +157,7 @@ const (
 
 // unhealthyServices returns the services with unhealthy instances, worst first.
 func (s *Server) unhealthyServices() []serviceHealth {
-	all := s.healthOfAll(s.cfg.Reader.Services(""), nil)
+	all := s.healthOfAll(slices.Values(s.cfg.Irregular()), nil)
 	unhealthy := filterSeq(all, func(c serviceHealth) bool { return c.matches(someUnhealthy) })
 	return slices.SortedFunc(unhealthy, worstFirst)
 }

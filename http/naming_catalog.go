@@ -1,6 +1,7 @@
 package http
 
 import (
+	"iter"
 	"slices"
 	"strings"
 
@@ -128,28 +129,38 @@ func (r *request) catalogPage(no, size int, details bool, lost outages) (page []
 		return nil, 0, r.err
 	}
 	size = min(size, maxPageSize)
+	var candidates iter.Seq[naming.Key]
+	switch {
+	case worst:
+		candidates = r.s.sortWorstFirst(ns, lost, health == "")
+	case health != "":
+		candidates = r.s.irregularAndLost(ns, lost)
+	default:
+		candidates = r.s.servicesAndLost(ns, lost)
+	}
+	found := filterSeq(r.readable(candidates), func(k naming.Key) bool {
+		if !match(k) {
+			return false
+		}
+		if !nonEmpty && instanceAddr+health == "" {
+			return true
+		}
+		v := r.s.viewOrLost(k, lost)
+		if v == nil || nonEmpty && len(v.Instances) == 0 && lost[k] == nil {
+			return false
+		}
+		hasAddr := instanceAddr == "" || hasInstance(v, instanceAddr)
+		return hasAddr && healthOf(v, lost).matches(health)
+	})
 	var keys []naming.Key
 	unfiltered := inGroup+inName+instanceAddr+health == ""
-	if unfiltered && !worst && len(lost) == 0 && r.canReadGroup(ns, "*") {
+	if unfiltered && r.canReadGroup(ns, "*") {
 		keys, total = r.s.cfg.Reader.ServicePage(ns, "", nonEmpty, no, size)
-	} else {
-		found := filterSeq(r.readable(r.s.servicesAndLost(ns, lost)), func(k naming.Key) bool {
-			if !match(k) {
-				return false
-			}
-			if !nonEmpty && instanceAddr+health == "" {
-				return true
-			}
-			v := r.s.viewOrLost(k, lost)
-			if v == nil || nonEmpty && len(v.Instances) == 0 && lost[k] == nil {
-				return false
-			}
-			hasAddr := instanceAddr == "" || hasInstance(v, instanceAddr)
-			return hasAddr && healthOf(v, lost).matches(health)
-		})
-		if worst {
-			found = r.s.sortWorstFirst(found, lost)
+		if worst || len(lost) > 0 {
+			total += r.s.countUnlisted(ns, lost, nonEmpty)
+			keys = pageOfSeq(found, total, no, size)
 		}
+	} else {
 		keys, total = naming.PageOf(found, no, size)
 	}
 	for _, k := range keys {

@@ -24,6 +24,35 @@ func filterSeq[T any](list iter.Seq[T], keep func(T) bool) iter.Seq[T] {
 	}
 }
 
+// concatSeq yields the elements of each list in turn.
+func concatSeq[T any](lists ...iter.Seq[T]) iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for _, list := range lists {
+			for x := range list {
+				if !yield(x) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// pageOfSeq returns page no (from 1) of a list whose length is known. It stops at the end of the page.
+func pageOfSeq[T any](list iter.Seq[T], length, no, size int) (page []T) {
+	begin, end := naming.PageBounds(length, no, size)
+	i := 0
+	for x := range list {
+		if i == end {
+			break
+		}
+		if i >= begin {
+			page = append(page, x)
+		}
+		i++
+	}
+	return page
+}
+
 // mapSlice maps list through f. The result is never nil, which JSON would render as null.
 func mapSlice[T, R any](list []T, f func(T) R) []R {
 	out := make([]R, len(list))

@@ -33,6 +33,9 @@ func complete(c Config) Config {
 		return views
 	}
 	c.ServicesOf = func(...string) []naming.Key { return slices.Collect(c.Reader.Services("")) }
+	c.Irregular = func() []naming.Key {
+		return slices.DeleteFunc(c.ServicesOf(), func(k naming.Key) bool { v := c.Reader.View(k); return v == nil || v.Regular() })
+	}
 	if c.SameUser == nil {
 		c.SameUser = func(_, _ netip.AddrPort) bool { return true }
 	}
@@ -143,6 +146,7 @@ func (l localListeners) At(_ context.Context, ip string) (map[configs.Key]string
 type noLoader struct{}
 
 func (noLoader) Clients() []Client                                 { return nil }
+func (noLoader) Count() int                                        { return 0 }
 func (noLoader) Client(string) (Client, bool)                      { return Client{}, false }
 func (noLoader) Loads(context.Context) []ClientLoad                { return nil }
 func (noLoader) Reset(string, string)                              {}

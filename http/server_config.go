@@ -35,6 +35,7 @@ type Config struct {
 	// ServicesOf returns, sorted, at least the services in which some addresses or connection IDs have
 	// an instance or an override.
 	ServicesOf    func(clients ...string) []naming.Key
+	Irregular     func() []naming.Key // the services that are not [naming.View.Regular], sorted
 	DataModels    naming.DataModelReader
 	Subscriptions naming.Subscriptions
 	Audience      naming.SubscriberFinder

@@ -33,6 +33,14 @@ func (l Loader) Clients() (out []http.Client) {
 	return out
 }
 
+// Count implements [http.Loader].
+func (l Loader) Count() (n int) {
+	if l.Server != nil {
+		n, _ = l.Server.Count()
+	}
+	return n
+}
+
 // Client implements [http.Loader].
 func (l Loader) Client(id string) (_ http.Client, found bool) {
 	if l.Server == nil {

@@ -163,6 +163,7 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 		Reader:        n.views,
 		Partition:     n.views.Partition,
 		ServicesOf:    n.views.ServicesOf,
+		Irregular:     n.views.Irregular,
 		Subscriptions: n.views,
 		DataModels:    querier,
 		Audience:      querier,
