@@ -43,6 +43,7 @@ type Clients struct {
 
 	mu        sync.Mutex
 	open      map[string]*connection
+	sorted    func() []*connection                  // see [Clients.byID]; nil if outdated
 	bySlot    [verifySlots]map[*connection]struct{} // the open connections
 	server    *Server
 	detached  map[string]deadline // until when each detached connection's instances stay, by id
@@ -120,7 +121,7 @@ func (c *Clients) Connect(info naming.ConnectionInfo) naming.Connection {
 	defer c.mu.Unlock()
 	c.opened++
 	conn.slot = c.opened % verifySlots
-	c.open[info.ID] = conn
+	c.open[info.ID], c.sorted = conn, nil
 	c.bySlot[conn.slot][conn] = struct{}{}
 	return conn
 }
@@ -289,6 +290,7 @@ func (c *connection) close(m disconnect) {
 	reconnecting := c.clients.reconnecting(displacement)
 	c.clients.mu.Lock()
 	delete(c.clients.open, c.info.ID)
+	c.clients.sorted = nil
 	delete(c.clients.bySlot[c.slot], c)
 	switch {
 	case m.detach, reconnecting && c.info.SlowRedo:

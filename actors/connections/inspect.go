@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -46,6 +47,14 @@ func (c *Clients) Inspect(ctx context.Context, id string) (row query.Actor, stat
 
 // list adds the matching actors of this node to out.
 func (c *Clients) list(q *actorpb.ClientsQuery, out *actorpb.ClientsAnswer) {
+	if q.Name == "" && q.Sort == "" {
+		all := c.byID()
+		out.Total = uint64(len(all))
+		for _, conn := range all[:min(int(q.Limit), len(all))] {
+			out.Actors = append(out.Actors, query.ToActivation(conn.activation()))
+		}
+		return
+	}
 	before := map[string]uint64{} // messages handled, by PID
 	if q.Sort != "" {
 		for _, a := range c.matching(q.Name) {
@@ -62,13 +71,25 @@ func (c *Clients) list(q *actorpb.ClientsQuery, out *actorpb.ClientsAnswer) {
 	out.Rate = new(query.TotalRate(list))
 }
 
+// byID returns the open connections, sorted. They are sorted outside the lock, and only after a change.
+func (c *Clients) byID() []*connection {
+	c.mu.Lock()
+	if c.sorted == nil {
+		list := slices.Collect(maps.Values(c.open))
+		c.sorted = sync.OnceValue(func() []*connection {
+			slices.SortFunc(list, func(a, b *connection) int { return strings.Compare(a.info.ID, b.info.ID) })
+			return list
+		})
+	}
+	sorted := c.sorted
+	c.mu.Unlock()
+	return sorted()
+}
+
 // matching returns the actors of this node whose identity contains substr.
 func (c *Clients) matching(substr string) (out []service.Activation) {
-	c.mu.Lock()
-	open := maps.Clone(c.open)
-	c.mu.Unlock()
-	for id, conn := range open {
-		if strings.Contains(id, substr) {
+	for _, conn := range c.byID() {
+		if strings.Contains(conn.info.ID, substr) {
 			out = append(out, conn.activation())
 		}
 	}

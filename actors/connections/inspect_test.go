@@ -51,5 +51,10 @@ func TestInspect(t *testing.T) {
 			l.Actors[1].Rate != 0 {
 			t.Errorf("by rate: %+v", l)
 		}
+		busy.Close()
+		synctest.Wait()
+		if l := n.Clients.Actors(t.Context(), query.Filter{Limit: 5}); l.Total != 2 {
+			t.Errorf("after a connection has closed: %+v", l)
+		}
 	})
 }

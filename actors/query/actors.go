@@ -151,6 +151,10 @@ func (a *Querier) Actors(ctx context.Context, f Filter) Listing {
 
 // actors lists the services of this node.
 func (a *Querier) actors(_ context.Context, q *actorpb.ActorsQuery) *actorpb.ActorsAnswer {
+	if q.Name == "" && q.Sort == "" && q.Active == nil {
+		list, total := a.cfg.Services.Head(int(q.Limit))
+		return &actorpb.ActorsAnswer{Total: uint64(total), Actors: First(list, "", q.Limit)}
+	}
 	var rates map[naming.Key]uint64
 	if q.Sort != "" {
 		rates = a.cfg.Services.Rates()

@@ -279,6 +279,27 @@ func TestActorsOfOtherNodes(t *testing.T) {
 	})
 }
 
+// The first page comes from an index, which must follow changes and agree with a scan.
+func TestFirstActorsEqualScan(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := startWithPeer(t, actors.Config{}, func(proto.Message) proto.Message { return nil })
+		n.SetTopology(actorstest.OwnedBy("a"))
+		for _, namespace := range []string{"n", "n1"} { // "n1@@" sorts first
+			for i := range 200 {
+				key := naming.Key{Namespace: namespace, Group: "g", Name: fmt.Sprint(i)}
+				if _, err := n.Do(t.Context(), key, naming.Register{Instance: instance(1)}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			synctest.Wait()
+			got, want := n.Querier.Actors(t.Context(), query.Filter{Limit: 2}), n.Querier.Actors(t.Context(), query.Filter{Name: "@", Limit: 2})
+			if got.Total != want.Total || !slices.Equal(got.Actors, want.Actors) {
+				t.Errorf("with the namespace %s: got %+v, want %+v", namespace, got, want)
+			}
+		}
+	})
+}
+
 // A node sorts before it cuts its list. The sample of this node runs while the others take theirs.
 func TestSortedActors(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -67,6 +67,7 @@ type directory struct {
 type shard struct {
 	sync.RWMutex
 	entries   map[naming.Key]*entry
+	sorted    func() []*entry // see [shard.byIdentity]; nil if outdated
 	reminders *reminders
 }
 
@@ -92,7 +93,7 @@ func (d *directory) add(key naming.Key) *entry {
 			sh.entries = map[naming.Key]*entry{}
 		}
 		e = &entry{key: key, partition: int32(p)}
-		sh.entries[key] = e
+		sh.entries[key], sh.sorted = e, nil
 		d.count.Add(1)
 	}
 	return e
@@ -105,6 +106,7 @@ func (d *directory) drop(e *entry) {
 	defer sh.Unlock()
 	if sh.entries[e.key] == e {
 		delete(sh.entries, e.key)
+		sh.sorted = nil
 		d.count.Add(-1)
 	}
 }

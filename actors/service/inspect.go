@@ -2,7 +2,10 @@ package service
 
 import (
 	"context"
+	"maps"
+	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"nactor/internal/errdefs"
@@ -116,6 +119,44 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 	case <-ctx.Done():
 		return nil, errdefs.Unavailable("service %s did not respond in time: %w", key, ctx.Err())
 	}
+}
+
+// byIdentity returns the entries, sorted. They are sorted outside the lock, and only after a change.
+func (sh *shard) byIdentity() []*entry {
+	sh.Lock()
+	if sh.sorted == nil {
+		list := slices.Collect(maps.Values(sh.entries))
+		sh.sorted = sync.OnceValue(func() []*entry {
+			slices.SortFunc(list, func(a, b *entry) int { return compareIdentities(a.key, b.key) })
+			return list
+		})
+	}
+	sorted := sh.sorted
+	sh.Unlock()
+	return sorted()
+}
+
+// compareIdentities compares the strings of two keys, which sort unlike the keys themselves.
+func compareIdentities(a, b naming.Key) int {
+	if a.Namespace == b.Namespace && a.Group == b.Group {
+		return strings.Compare(a.Name, b.Name)
+	}
+	return strings.Compare(a.String(), b.String())
+}
+
+// Head returns some of this node's services, which include the first n by identity, and the number of all.
+func (h *Host) Head(n int) (out []Activation, total int) {
+	now := h.cfg.Clock.Now()
+	for i := range h.directory.shards {
+		entries := h.directory.shards[i].byIdentity()
+		total += len(entries)
+		for _, e := range entries[:min(n, len(entries))] {
+			e.mu.Lock()
+			out = append(out, e.row(now))
+			e.mu.Unlock()
+		}
+	}
+	return out, total
 }
 
 // List returns this node's services, active or passivated, whose identity contains substr. If rates is
