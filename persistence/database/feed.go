@@ -41,6 +41,7 @@ const (
 	maxCommitDelay = 10 * time.Second
 
 	maxFeedEntries = 20_000 // with more, a full comparison is cheaper
+	tailEntries    = 100    // the newest ones, which a comparison takes as evidence
 	latestEntries  = 20
 	recentConfigs  = 5
 )
@@ -48,7 +49,7 @@ const (
 // restart returns a feed at the end of the history.
 func (f *feed) restart(q session) (feed, error) {
 	newest, err := q.queryInt("SELECT MAX(nid) FROM his_config_info")
-	next := feed{from: max(0, newest-100), created: f.created} // uncommitted entries may have lower ids than the newest
+	next := feed{from: max(0, newest-tailEntries), created: f.created} // uncommitted entries may have lower ids than the newest
 	if err == nil {
 		_, _, err = next.read(q)
 	}
@@ -99,14 +100,21 @@ func (f *feed) read(q session) (changed map[configs.Key]bool, intact bool, err e
 	for e := range f.seen {
 		intact = intact && !seen[e].IsZero()
 	}
-	for e, at := range seen {
-		if now.Sub(at) > maxCommitDelay {
-			f.from = max(f.from, e.nid)
-		}
-	}
+	f.advance(byID, seen, now)
 	maps.DeleteFunc(seen, func(e feedEntry, _ time.Time) bool { return e.nid < f.from })
 	f.seen, f.latest = seen, latest
 	return changed, intact, nil
+}
+
+// advance moves past the entries that are final. A late entry can only fill a gap in the ids, so polls
+// need not read a whole burst of writes again and again.
+func (f *feed) advance(byID []feedEntry, firstRead map[feedEntry]time.Time, now time.Time) {
+	for i, e := range byID {
+		gapless := e.nid == f.from+1 && i < len(byID)-tailEntries
+		if gapless || now.Sub(firstRead[e]) > maxCommitDelay {
+			f.from = e.nid
+		}
+	}
 }
 
 func (f *feed) remember(e feedEntry) {
