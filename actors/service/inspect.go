@@ -126,22 +126,29 @@ func (sh *shard) byIdentity() []*entry {
 	sh.Lock()
 	if sh.sorted == nil {
 		list := slices.Collect(maps.Values(sh.entries))
-		sh.sorted = sync.OnceValue(func() []*entry {
-			slices.SortFunc(list, func(a, b *entry) int { return compareIdentities(a.key, b.key) })
-			return list
-		})
+		sh.sorted = sync.OnceValue(func() []*entry { return sortByIdentity(list) })
 	}
 	sorted := sh.sorted
 	sh.Unlock()
 	return sorted()
 }
 
-// compareIdentities compares the strings of two keys, which sort unlike the keys themselves.
-func compareIdentities(a, b naming.Key) int {
-	if a.Namespace == b.Namespace && a.Group == b.Group {
-		return strings.Compare(a.Name, b.Name)
+// sortByIdentity sorts entries by the strings of their keys, which sort unlike the keys themselves. It
+// builds each string only once.
+func sortByIdentity(list []*entry) []*entry {
+	type identified struct {
+		identity string
+		entry    *entry
 	}
-	return strings.Compare(a.String(), b.String())
+	all := make([]identified, len(list))
+	for i, e := range list {
+		all[i] = identified{e.key.String(), e}
+	}
+	slices.SortFunc(all, func(a, b identified) int { return strings.Compare(a.identity, b.identity) })
+	for i := range all {
+		list[i] = all[i].entry
+	}
+	return list
 }
 
 // Head returns some of this node's services, which include the first n by identity, and the number of all.
