@@ -431,3 +431,26 @@ func TestOnlyAdministratorsSeeHeaviestClients(t *testing.T) {
 		t.Errorf("a reader who guesses the address finds %+v", got)
 	}
 }
+
+// BenchmarkPageOfABurst reads the first page after a burst, all of which is searched for copies.
+func BenchmarkPageOfABurst(b *testing.B) {
+	for _, n := range []int{burst / 10, burst} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			r, batch := open(b, options(b, "10.9.0.1:8848")), make([]Event, n)
+			for i := range batch {
+				batch[i] = instance(InstanceRegistered, fmt.Sprint("service-", i), i)
+				batch[i].Time = time.Now()
+				r.complete(&batch[i])
+			}
+			if _, err := r.store.append(batch, time.Now()); err != nil {
+				b.Fatal(err)
+			}
+			b.ReportAllocs()
+			for b.Loop() {
+				if page := pageOf(b, &Timeline{Local: r}, Query{Limit: 10}); len(page.Events) != 10 {
+					b.Fatalf("got %d events", len(page.Events))
+				}
+			}
+		})
+	}
+}

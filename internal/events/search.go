@@ -137,16 +137,9 @@ func (s *scan) relevant(all []extent) []extent {
 	})
 }
 
-// line is a stored event that is not decoded yet.
-type line struct {
-	text []byte
-	seq  int64
-	at   position
-}
-
-// lines returns the lines of an extent that may match. They are valid until the next call.
-func (s *scan) lines(x extent) iter.Seq[line] {
-	return func(yield func(line) bool) {
+// lines returns the complete lines of an extent that may match. They are valid until the next call.
+func (s *scan) lines(x extent) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
 		var data []byte
 		if s.err = cmp.Or(s.err, s.ctx.Err()); s.err == nil {
 			data, s.err = s.store.read(x, &s.buf)
@@ -155,10 +148,7 @@ func (s *scan) lines(x extent) iter.Seq[line] {
 			return
 		}
 		for text := range bytes.Lines(data) {
-			if !s.mayOccur(x.class, text) {
-				continue
-			}
-			if seq, at, ok := header(text); ok && !yield(line{text, seq, at}) {
+			if s.mayOccur(x.class, text) && bytes.HasSuffix(text, newline) && !yield(text) {
 				return
 			}
 		}
@@ -182,11 +172,11 @@ func (s *scan) before(extents []extent, end position, deadline time.Time) (found
 		if rest := (position{Time: x.newest + 1}); rest.compare(end) < 0 && time.Now().After(deadline) {
 			return found, rest
 		}
-		for _, l := range slices.Backward(slices.Collect(s.lines(x))) {
-			if l.at.compare(end) >= 0 || l.at.compare(horizon) <= 0 {
+		for _, line := range slices.Backward(slices.Collect(s.lines(x))) {
+			if _, at, ok := header(line); !ok || at.compare(end) >= 0 || at.compare(horizon) <= 0 {
 				continue
 			}
-			e, ok := s.decode(l.text)
+			e, ok := s.decode(line)
 			if !ok {
 				continue
 			}
@@ -207,11 +197,11 @@ func (s *scan) after(extents []extent, seq int64) (found []Event, more bool) {
 		if x.lastSeq <= seq || counts[x.class] > s.limit {
 			continue
 		}
-		for l := range s.lines(x) {
-			if l.seq <= seq || counts[x.class] > s.limit {
+		for line := range s.lines(x) {
+			if stored, _, ok := header(line); !ok || stored <= seq || counts[x.class] > s.limit {
 				continue
 			}
-			if e, ok := s.decode(l.text); ok {
+			if e, ok := s.decode(line); ok {
 				found = append(found, e)
 				counts[x.class]++
 			}
@@ -221,7 +211,8 @@ func (s *scan) after(extents []extent, seq int64) (found []Event, more bool) {
 	return found[:min(len(found), s.limit)], len(found) > s.limit
 }
 
-// copies returns the matches that have one of the IDs.
+// copies returns the matches that have one of the IDs. Each page makes it visit all events within
+// [MergeWindow], so it parses only their IDs.
 func (s *scan) copies(extents []extent, list []wanted) (found []Event) {
 	ids := map[ID]bool{}
 	for _, w := range list {
@@ -233,11 +224,12 @@ func (s *scan) copies(extents []extent, list []wanted) (found []Event) {
 		if !slices.ContainsFunc(list, near) {
 			continue
 		}
-		for l := range s.lines(x) {
-			if !ids[l.at.ID] || len(found) == s.limit {
+		for line := range s.lines(x) {
+			var id ID
+			if id.UnmarshalText(field(line, `id":"`)) != nil || !ids[id] || len(found) == s.limit {
 				continue
 			}
-			if e, ok := s.decode(l.text); ok {
+			if e, ok := s.decode(line); ok {
 				found = append(found, e)
 			}
 		}

@@ -302,6 +302,7 @@ func (s *store) read(x extent, buf *bytes.Buffer) ([]byte, error) {
 	}
 	defer file.Close()
 	buf.Reset()
+	buf.Grow(int(x.size) + bytes.MinRead)
 	_, err = buf.ReadFrom(io.LimitReader(file, x.size))
 	return buf.Bytes(), err
 }
