@@ -25,13 +25,16 @@ func (a accounts) Changed() <-chan struct{} { return a.store.changed.Next() }
 
 // Change implements [auth.Store].
 func (a accounts) Change(ctx context.Context, c auth.Change) error {
-	return a.store.accountChanges.Change(ctx, c, a.write)
+	if err := a.store.accountChanges.Change(ctx, c, a.write); err != nil {
+		return err
+	}
+	return a.store.refreshAfterWrite(ctx, nil, true) // not in write, whose error also reaches the rejected changes
 }
 
 // write is an [auth.WriteFunc]. Validation depends on all accounts, so the transaction is
 // serializable: two nodes must not change them concurrently.
 func (a accounts) write(ctx context.Context, batch auth.Batch) error {
-	if err := a.store.transact(ctx, a.store.opt.QueryTimeout, sql.LevelSerializable, func(q session) error {
+	return a.store.transact(ctx, a.store.opt.QueryTimeout, sql.LevelSerializable, func(q session) error {
 		if !q.hasAccounts() {
 			return abortError{errdefs.Rejected("the database has no users, roles and permissions tables of Nacos: " +
 				"create them, and restart")}
@@ -51,10 +54,7 @@ func (a accounts) write(ctx context.Context, batch auth.Batch) error {
 			return err
 		}
 		return q.replaceBindings(current.Bindings, next.Bindings)
-	}); err != nil {
-		return err
-	}
-	return a.store.refreshAfterWrite(ctx, nil, true)
+	})
 }
 
 var accountColumns = []column{

@@ -208,3 +208,26 @@ func testManyAccountChanges(t *testing.T, server *databasetest.Server) {
 		t.Errorf("%d of %d users were created", n, users)
 	}
 }
+
+// testRejectionInABatch checks that a rejected change is not reported as committed when the reload of
+// the other changes is late.
+func testRejectionInABatch(t *testing.T, server *databasetest.Server) {
+	d := server.Create(t, "rejection_in_a_batch")
+	s, stop := open(t, options(t, d))
+	defer stop()
+	create := func(name string) error {
+		return s.Accounts().Change(t.Context(), auth.CreateUser{User: auth.User{Name: name}})
+	}
+	var accepted sync.WaitGroup
+	defer accepted.Wait()
+	resume := s.PauseRefreshes()
+	defer resume()
+	accepted.Go(func() { _ = create("first") })
+	proctest.Eventually(t, proctest.Timeout, "the first user is committed", func() bool {
+		return d.QueryString(t, "SELECT COUNT(*) FROM users WHERE username = 'first'") == "1"
+	})
+	accepted.Go(func() { _ = create("second") })
+	if err := create("first"); !errdefs.IsRejection(err) {
+		t.Errorf("creating a user again: %v", err)
+	}
+}
