@@ -80,7 +80,7 @@ func (r *request) reserveEdit(key naming.Key, cmd naming.EditMetadata) error {
 	if cmd.Remove || v == nil {
 		return nil
 	}
-	size := copies * (cmd.Metadata.Size() + pairSize*len(cmd.Metadata))
+	size := copies * (cmd.Metadata.Size() + pairSize*cmd.Metadata.Len())
 	for range cmp.Or(len(cmd.Targets), len(v.Instances)) {
 		if err := r.reserveItem(size); err != nil {
 			return err

@@ -204,7 +204,7 @@ func (r *request) beatInstance(full *beatInfo, addr naming.Addr) (*naming.Instan
 				pairs = append(pairs, naming.Pair{Key: string(k), Value: string(b)})
 			}
 		})
-		in.Metadata = naming.NewMetadata(pairs)
+		in.Metadata = naming.NewMetadata(pairs...)
 	}
 	return in, naming.CheckMetadata(in.Metadata)
 }

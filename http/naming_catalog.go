@@ -82,7 +82,7 @@ const maxFilterWords = 16 // each is a pass over all instances and their metadat
 func hasWords(in *naming.Instance, words []string) bool {
 	return !slices.ContainsFunc(words, func(word string) bool {
 		inPair := func(p naming.Pair) bool { return containsLower(p.Key+"="+p.Value, word) }
-		return !containsLower(ipaddr.JoinHostPort(in.IP, in.Port), word) && !slices.ContainsFunc(in.Metadata, inPair)
+		return !containsLower(ipaddr.JoinHostPort(in.IP, in.Port), word) && !slices.ContainsFunc(in.Metadata.Pairs(), inPair)
 	})
 }
 

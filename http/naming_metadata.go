@@ -13,7 +13,7 @@ func (r *request) metadata() naming.Metadata {
 	}
 	s := r.optionalText("metadata")
 	if s == "" || r.err != nil {
-		return nil
+		return naming.Metadata{}
 	}
 	m, err := naming.ParseMetadata(s)
 	if err == nil {
@@ -42,12 +42,12 @@ var metadataSeed = maphash.MakeSeed()
 
 func (s *metadataCache) get(text []byte) (naming.Metadata, bool) {
 	if len(text) == 0 || len(text) > maxCachedMetadata {
-		return nil, false
+		return naming.Metadata{}, false
 	}
 	if entry := s[maphash.Bytes(metadataSeed, text)%uint64(len(s))].Load(); entry != nil && entry.text == string(text) {
 		return entry.Metadata, true
 	}
-	return nil, false
+	return naming.Metadata{}, false
 }
 
 func (s *metadataCache) put(text string, m naming.Metadata) {

@@ -69,7 +69,7 @@ func (r *request) listWithOverrides(v *naming.View, page []*naming.Instance, tot
 	list := make([]adminapi.Instance, len(page))
 	for i, in := range page {
 		const fixed, perPair, copies = 1 << 10, 64, 3 // in the map, the encoder and the response
-		if err := r.reserveItem(fixed + perPair*len(in.Metadata) + copies*in.Metadata.Size()); err != nil {
+		if err := r.reserveItem(fixed + perPair*in.Metadata.Len() + copies*in.Metadata.Size()); err != nil {
 			return err
 		}
 		list[i] = adminapi.Instance{

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/base64"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -72,8 +71,8 @@ func (r *request) listTargets() error {
 // appendTarget appends an instance as a target group.
 func appendTarget(b []byte, key naming.Key, in *naming.Instance) []byte {
 	labels := make([]naming.Pair, 0, 32) // usually on the stack
-	for _, p := range in.Metadata {
-		labels = append(labels, naming.Pair{Key: labelOf(p.Key), Value: p.Value})
+	for key, value := range in.Metadata.All() {
+		labels = append(labels, naming.Pair{Key: labelOf(key), Value: value})
 	}
 	labels = append(labels, []naming.Pair{
 		{Key: "__meta_clusterName", Value: in.Cluster},
@@ -84,14 +83,7 @@ func appendTarget(b []byte, key naming.Key, in *naming.Instance) []byte {
 		{Key: "__meta_nacos_service", Value: key.Name},
 	}...)
 	// Of the labels with one name the last wins, so no metadata key replaces a __meta_ label.
-	slices.SortStableFunc(labels, func(a, b naming.Pair) int { return strings.Compare(a.Key, b.Key) })
-	distinct := labels[:0]
-	for i, label := range labels {
-		if i+1 == len(labels) || labels[i+1].Key != label.Key {
-			distinct = append(distinct, label)
-		}
-	}
-
+	distinct := naming.NewMetadata(labels...)
 	b = wire.AppendString(append(b, `{"targets":[`...), ipaddr.JoinHostPort(in.IP, in.Port))
 	return append(wire.AppendMetadata(append(b, `],"labels":`...), distinct), '}')
 }

@@ -49,16 +49,25 @@ func (a *Addr) Naming() naming.Addr {
 	return naming.Addr{IP: a.GetIp(), Port: int(a.GetPort()), Cluster: a.GetCluster()}
 }
 
-func fromMetadata(m naming.Metadata) []string {
-	if len(m) == 0 {
-		return nil
+// fromMetadata returns keys and values in turn.
+func fromMetadata(m naming.Metadata) (list []string) {
+	for key, value := range m.All() {
+		list = append(list, key, value)
 	}
-	out := make([]string, 0, 2*len(m))
-	for _, p := range m {
-		out = append(out, p.Key, p.Value)
-	}
-	return out
+	return list
 }
+
+// toMetadata is the inverse of [fromMetadata]. The result does not alias list.
+func toMetadata(list []string) naming.Metadata {
+	pairs := make([]naming.Pair, 0, usualPairs)
+	for ; len(list) >= 2; list = list[2:] {
+		pairs = append(pairs, naming.Pair{Key: list[0], Value: list[1]})
+	}
+	return naming.NewMetadata(pairs...)
+}
+
+// usualPairs is how many pairs of metadata fit into a buffer on the stack.
+const usualPairs = 32
 
 // FromInstance converts an instance, which may be nil, to its message.
 func FromInstance(in *naming.Instance) *Instance {

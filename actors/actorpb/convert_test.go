@@ -82,14 +82,6 @@ func normalize(cmd naming.Command) naming.Command {
 		if len(c.Targets) == 0 {
 			c.Targets = nil
 		}
-		if len(c.Metadata) == 0 {
-			c.Metadata = nil
-		}
-		return c
-	}
-	if c, ok := cmd.(naming.Patch); ok && c.Metadata != nil && len(*c.Metadata) == 0 {
-		c.Metadata = &naming.Metadata{}
-		*c.Metadata = nil
 		return c
 	}
 	return cmd

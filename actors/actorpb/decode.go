@@ -142,7 +142,7 @@ func decodeVersion(b []byte) (v naming.Version, err error) {
 
 // decodeInstance decodes the instance of a registration.
 func decodeInstance(b []byte) (in naming.Instance, err error) {
-	metadata := make([]string, 0, 32)
+	metadata := make([]string, 0, 2*usualPairs)
 	var client naming.Client
 	for f := (fields{rest: b}); f.next(&err); {
 		switch f.FieldNum {

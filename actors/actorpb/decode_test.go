@@ -98,7 +98,7 @@ func TestRegistrationsRoundTrip(t *testing.T) {
 
 func TestCorruptServicesAreRejected(t *testing.T) {
 	encode := func(value string) []byte {
-		in := &naming.Instance{IP: "1", Ephemeral: true, Metadata: naming.Metadata{{Key: "k", Value: value}}}
+		in := &naming.Instance{IP: "1", Ephemeral: true, Metadata: naming.NewMetadata(naming.Pair{Key: "k", Value: value})}
 		return EncodeService(naming.Key{Name: "s"}, []naming.Registration{in.Registration(), {}}, 0)
 	}
 	for name, b := range map[string][]byte{
@@ -132,8 +132,8 @@ func FuzzRegistrations(f *testing.F) {
 func TestPublicationRoundTrip(t *testing.T) {
 	const now = naming.Instant(time.Hour)
 	p := naming.NewPublication(&naming.Client{ID: "7", Node: "a"}, naming.Version{Time: 5, Node: 1}, []*naming.Instance{
-		{IP: "::1", Port: 1, Cluster: "c", Weight: 2, Enabled: true, Healthy: true, Metadata: naming.Metadata{{Key: "protocol", Value: "dubbo"}}},
-		{IP: "::1", Port: 1, Cluster: "c", Weight: 2, Metadata: naming.Metadata{{Key: "protocol", Value: "tri"}}},
+		{IP: "::1", Port: 1, Cluster: "c", Weight: 2, Enabled: true, Healthy: true, Metadata: naming.NewMetadata(naming.Pair{Key: "protocol", Value: "dubbo"})},
+		{IP: "::1", Port: 1, Cluster: "c", Weight: 2, Metadata: naming.NewMetadata(naming.Pair{Key: "protocol", Value: "tri"})},
 	})
 	orphan, tombstone := p.Detach().Registration(), p.Withdrawal().Registration()
 	orphan.SilentSince, tombstone.RemovedAt = now.Add(-time.Second), now

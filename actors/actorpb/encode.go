@@ -116,9 +116,9 @@ func encodeInstance(m *easyproto.MessageMarshaler, in *naming.Instance, c *namin
 	m.AppendBool(5, in.Enabled)
 	m.AppendBool(6, in.Healthy)
 	m.AppendBool(7, in.Ephemeral)
-	for _, p := range in.Metadata {
-		m.AppendString(8, p.Key)
-		m.AppendString(8, p.Value)
+	for key, value := range in.Metadata.All() {
+		m.AppendString(8, key)
+		m.AppendString(8, value)
 	}
 	if c != nil {
 		m.AppendString(10, c.ID)

@@ -10,7 +10,7 @@ import (
 
 // Large metadata ends a chunk early, so that no message exceeds what a node accepts.
 func TestChunks(t *testing.T) {
-	large := naming.Registration{Instance: &naming.Instance{Metadata: naming.Metadata{{Value: strings.Repeat("v", maxChunkMetadata/4)}}}}
+	large := naming.Registration{Instance: &naming.Instance{Metadata: naming.NewMetadata(naming.Pair{Value: strings.Repeat("v", maxChunkMetadata/4)})}}
 	var sizes []int
 	for chunk := range chunks(append(slices.Repeat([]naming.Registration{large}, 5), make([]naming.Registration, 300)...)) {
 		sizes = append(sizes, len(chunk))

@@ -24,7 +24,7 @@ func TestPartitionsAreComparedOnce(t *testing.T) {
 		time.Sleep(compareEvery / 2) // the initial comparisons are over
 
 		large := instance(0)
-		large.Metadata = naming.Metadata{{Key: "k", Value: strings.Repeat("x", messageSize/4)}}
+		large.Metadata = naming.NewMetadata(naming.Pair{Key: "k", Value: strings.Repeat("x", messageSize/4)})
 		large.Version = a.time.Next()
 		large.HealthTime = large.Version.Time
 		missing := map[int]bool{} // partitions that b has not been sent

@@ -142,7 +142,7 @@ func TestLargeServiceIsSentInChunks(t *testing.T) {
 		}
 		n.mu.Unlock()
 		var all []naming.Registration
-		long := naming.Metadata{{Key: "k", Value: string(make([]byte, 2000))}}
+		long := naming.NewMetadata(naming.Pair{Key: "k", Value: string(make([]byte, 2000))})
 		for i := range 2000 {
 			in := instance(i)
 			in.Metadata, in.Version = long, a.time.Next()

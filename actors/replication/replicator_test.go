@@ -76,7 +76,7 @@ func TestDigestsInParts(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				n := connect(t, 7, "a")
 				a := n.nodes["a"]
-				long := naming.Metadata{{Key: "k", Value: string(make([]byte, 2000))}}
+				long := naming.NewMetadata(naming.Pair{Key: "k", Value: string(make([]byte, 2000))})
 				for i := range 2000 {
 					r := a.publish(service(i/2), i, naming.Healthy, nil)
 					r.Instance.Metadata = long

@@ -22,7 +22,7 @@ func put(key naming.Key, from, to int, removed bool, nodes ...*node) {
 	var all []naming.Registration
 	for i := from; i < to; i++ {
 		in := instance(i)
-		in.Metadata, in.Version = naming.Metadata{{Key: "k", Value: fmt.Sprint(i, strings.Repeat("x", 1000))}}, nodes[0].time.Next()
+		in.Metadata, in.Version = naming.NewMetadata(naming.Pair{Key: "k", Value: fmt.Sprint(i, strings.Repeat("x", 1000))}), nodes[0].time.Next()
 		in.HealthTime = in.Version.Time
 		r, listed := in.Registration(), []*naming.Instance{in}
 		if removed {

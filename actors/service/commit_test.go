@@ -59,7 +59,7 @@ func TestStaleOwner(t *testing.T) {
 			func(in *naming.Instance) bool { return in.Weight == weight && !in.Enabled }},
 		{"edit metadata in an unknown service", nil, []naming.Record{stored},
 			naming.EditMetadata{Metadata: naming.MetadataOf(map[string]string{"k": "v"})}, false,
-			func(in *naming.Instance) bool { return len(in.Metadata) == 1 }},
+			func(in *naming.Instance) bool { return in.Metadata.Len() == 1 }},
 		{"set a health state that seems unchanged", []naming.Record{unchecked, stored}, []naming.Record{unhealthy},
 			naming.SetHealth{Addr: persistent.Addr(), Healthy: true}, false,
 			func(in *naming.Instance) bool { return in.Healthy }},

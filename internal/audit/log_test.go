@@ -141,7 +141,7 @@ func TestRoutineRegistrations(t *testing.T) {
 		{"unhealthy", func(in *naming.Instance) { in.Healthy = false }, true, false},
 		{"weight", func(in *naming.Instance) { in.Weight = 0 }, true, false},
 		{"cluster", func(in *naming.Instance) { in.Cluster = "b" }, true, false},
-		{"metadata", func(in *naming.Instance) { in.Metadata = naming.Metadata{{Key: "k"}} }, true, false},
+		{"metadata", func(in *naming.Instance) { in.Metadata = naming.NewMetadata(naming.Pair{Key: "k"}) }, true, false},
 	} {
 		for ephemeral, want := range map[bool]bool{true: tt.ephemeral, false: tt.persistent} {
 			old := naming.Instance{IP: "127.0.0.1", Port: 1, Weight: 1, Enabled: true, Healthy: true, Ephemeral: ephemeral}

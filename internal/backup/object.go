@@ -403,7 +403,7 @@ func (i Instance) compare(o Instance) int {
 }
 
 func metadataMap(m naming.Metadata) map[string]string {
-	if len(m) == 0 {
+	if m.Empty() {
 		return nil
 	}
 	return m.Map()
@@ -412,7 +412,7 @@ func metadataMap(m naming.Metadata) map[string]string {
 // IsDefault reports whether a cluster has the default settings.
 func IsDefault(c naming.ClusterMeta) bool {
 	d := wire.ClusterOf(naming.ServiceMeta{}, c.Name)
-	return c.CheckPort == d.CheckPort && c.UseInstancePort == d.UseInstancePort && c.Checker == d.Checker && len(c.Metadata) == 0
+	return c.CheckPort == d.CheckPort && c.UseInstancePort == d.UseInstancePort && c.Checker == d.Checker && c.Metadata.Empty()
 }
 
 // Key returns the service's key.

@@ -55,8 +55,8 @@ func TestServices(t *testing.T) {
 		{Key: naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "empty"}, Meta: naming.ServiceMeta{Selector: none}},
 		{Key: naming.Key{Namespace: "public", Group: "DEFAULT_GROUP", Name: "walkin"}, Meta: naming.ServiceMeta{Selector: none}, Ephemeral: 1},
 		{Key: naming.Key{Namespace: "public", Group: "shop", Name: "orders"},
-			Meta: naming.ServiceMeta{ProtectThreshold: 0.5, Selector: none, Metadata: naming.Metadata{{Key: "owner", Value: "ann"}}, Clusters: []naming.ClusterMeta{
-				{Name: "c1", CheckPort: 9090, Metadata: naming.Metadata{{Key: "k", Value: "v"}},
+			Meta: naming.ServiceMeta{ProtectThreshold: 0.5, Selector: none, Metadata: naming.NewMetadata(naming.Pair{Key: "owner", Value: "ann"}), Clusters: []naming.ClusterMeta{
+				{Name: "c1", CheckPort: 9090, Metadata: naming.NewMetadata(naming.Pair{Key: "k", Value: "v"}),
 					Checker: naming.HealthChecker{Type: "HTTP", Path: "/health", Headers: "a:b", ExpectedResponseCode: 204}},
 				{Name: "c2", CheckPort: 80, UseInstancePort: true, Checker: naming.HealthChecker{Type: "NONE"}},
 			}},

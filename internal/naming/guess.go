@@ -122,7 +122,7 @@ func (o *Override) WithGuesses(p Patch) Override {
 			out.Enabled, out.InheritsEnabled = *p.Enabled, false
 		case g.Field.IsMetadata() && p.Metadata != nil:
 			value, _ := p.Metadata.Get(g.Field.key())
-			out.Metadata = out.Metadata.Merge(Metadata{{g.Field.key(), value}})
+			out.Metadata = out.Metadata.Merge(NewMetadata(Pair{g.Field.key(), value}))
 		}
 	}
 	return out
@@ -151,7 +151,7 @@ func (o *Override) without(f Field) *Override {
 	case EnabledField:
 		out.InheritsEnabled = true
 	default:
-		out.Metadata = o.Metadata.Without(Metadata{{Key: f.key()}})
+		out.Metadata = o.Metadata.Without(NewMetadata(Pair{Key: f.key()}))
 	}
 	return &out
 }

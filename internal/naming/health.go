@@ -139,9 +139,18 @@ type Timeouts struct{ Unhealthy, Deleted time.Duration }
 
 // Timeouts reads both timeouts from an instance's metadata.
 func (r *Rules) Timeouts(md Metadata) Timeouts {
-	unhealthy := beatSetting(md, MetaBeatTimeout, DefaultBeatTimeout, minBeatTimeout)
-	t := Timeouts{unhealthy, beatSetting(md, MetaDeleteTimeout, DefaultDeleteTimeout, minBeatTimeout)}
-	interval := r.intervalOf(md)
+	t, interval := Timeouts{DefaultBeatTimeout, DefaultDeleteTimeout}, cmp.Or(r.BeatInterval, DefaultBeatInterval)
+	for key, value := range md.All() {
+		switch key {
+		case MetaBeatTimeout:
+			t.Unhealthy = beatSetting(value, t.Unhealthy, minBeatTimeout)
+		case MetaDeleteTimeout:
+			t.Deleted = beatSetting(value, t.Deleted, minBeatTimeout)
+		case MetaBeatInterval:
+			interval = beatSetting(value, interval, minBeatInterval)
+		}
+	}
+	unhealthy := t.Unhealthy
 	if min(unhealthy, t.Deleted) <= interval {
 		t.Deleted = max(t.Deleted, unhealthy, beatsUntilDeleted*interval)
 	}
@@ -157,28 +166,19 @@ func (r *Rules) BeatTimeout(md Metadata) time.Duration { return r.Timeouts(md).U
 // DeleteTimeout returns how long after its last beat the instance is removed.
 func (r *Rules) DeleteTimeout(md Metadata) time.Duration { return r.Timeouts(md).Deleted }
 
-// intervalOf returns the heartbeat interval that the server asks of an instance.
-func (r *Rules) intervalOf(md Metadata) time.Duration {
-	return cmp.Or(BeatInterval(md), r.BeatInterval, DefaultBeatInterval)
-}
-
 // BeatInterval returns the heartbeat interval set in the instance's metadata. If it returns 0, the
 // client gets the clientBeatInterval switch of the responding node.
 func BeatInterval(md Metadata) time.Duration {
-	return beatSetting(md, MetaBeatInterval, 0, minBeatInterval)
+	if value, ok := md.Get(MetaBeatInterval); ok {
+		return beatSetting(value, 0, minBeatInterval)
+	}
+	return 0
 }
 
-// beatSetting reads a preserved.* entry in milliseconds and clamps it between minimum and 24 h. It
-// returns def if the entry is missing or malformed.
-func beatSetting(md Metadata, key string, def, minimum time.Duration) time.Duration {
-	if len(md) == 0 {
-		return def
-	}
-	s, ok := md.Get(key)
-	if !ok {
-		return def
-	}
-	ms, err := strconv.ParseInt(s, 10, 64)
+// beatSetting reads the value of a preserved.* entry in milliseconds and clamps it between minimum and
+// 24 h. It returns def if the value is malformed.
+func beatSetting(value string, def, minimum time.Duration) time.Duration {
+	ms, err := strconv.ParseInt(value, 10, 64)
 	if err != nil {
 		return def
 	}

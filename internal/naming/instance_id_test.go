@@ -4,10 +4,10 @@ import "testing"
 
 func TestListedID(t *testing.T) {
 	key := Key{"public", "G", "s"}
-	generator := Metadata{{MetaIDGenerator, "snowflake"}}
+	generator := NewMetadata(Pair{MetaIDGenerator, "snowflake"})
 	worker := &Instance{IP: "127.0.0.1", Port: 80, Cluster: "c", Metadata: generator}
 	const workerID = "810746127628991617#c#G@@s" // must not change between releases
-	override := &Override{Metadata: Metadata{{MetaIDGenerator, "simple"}}}
+	override := &Override{Metadata: NewMetadata(Pair{MetaIDGenerator, "simple"})}
 	for _, tt := range []struct {
 		in   *Instance
 		want string

@@ -1,10 +1,14 @@
 package naming
 
 import (
+	"cmp"
 	"maps"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
+	"unsafe"
 
 	"nactor/test/harness/randtest"
 )
@@ -12,10 +16,11 @@ import (
 // Metadata behaves like a map.
 func TestMetadataAgainstMaps(t *testing.T) {
 	rng := randtest.New(t)
+	values := []string{"", "0", "1", strings.Repeat("x", 127), strings.Repeat("x", 128), strings.Repeat("x", 1<<14)} // lengths of 1 to 3 bytes
 	random := func() map[string]string {
 		m := map[string]string{}
 		for range rng.IntN(6) {
-			m[string(rune('a'+rng.IntN(6)))] = string(rune('0' + rng.IntN(3)))
+			m[string(rune('a'+rng.IntN(6)))] = values[rng.IntN(len(values))]
 		}
 		return m
 	}
@@ -25,16 +30,24 @@ func TestMetadataAgainstMaps(t *testing.T) {
 		if !maps.Equal(x.Map(), a) {
 			t.Fatalf("%v became %v", a, x)
 		}
-		for i := range x {
-			if i > 0 && x[i-1].Key >= x[i].Key {
+		pairs := x.Pairs()
+		if x.Len() != len(a) || x.Empty() != (len(a) == 0) {
+			t.Fatalf("%v has %d pairs", x, x.Len())
+		}
+		for i, p := range pairs {
+			if i > 0 && pairs[i-1].Key >= p.Key {
 				t.Fatalf("not sorted: %v", x)
 			}
-			if v, ok := x.Get(x[i].Key); !ok || v != x[i].Value {
-				t.Fatalf("Get(%q) of %v: %q, %v", x[i].Key, x, v, ok)
+			if v, ok := x.Get(p.Key); !ok || v != p.Value {
+				t.Fatalf("Get(%q) of %v: %q, %v", p.Key, x, v, ok)
 			}
 		}
 		if x.Equal(y) != maps.Equal(a, b) {
 			t.Fatalf("%v equals %v: %v", x, y, x.Equal(y))
+		}
+		byPair := func(p, q Pair) int { return cmp.Or(strings.Compare(p.Key, q.Key), strings.Compare(p.Value, q.Value)) }
+		if got, want := x.compare(y), slices.CompareFunc(pairs, y.Pairs(), byPair); cmp.Compare(got, 0) != want {
+			t.Fatalf("%v compared with %v: %d, want %d", x, y, got, want)
 		}
 		merged, without := maps.Clone(a), maps.Clone(a)
 		maps.Copy(merged, b)
@@ -48,6 +61,21 @@ func TestMetadataAgainstMaps(t *testing.T) {
 		if !maps.Equal(x.Map(), a) || !maps.Equal(y.Map(), b) {
 			t.Fatal("an operand was changed")
 		}
+	}
+}
+
+// Equal metadata shares its memory, and never gets the content of other metadata.
+func TestMetadataIsShared(t *testing.T) {
+	shared := func(a, b Metadata) bool { return unsafe.StringData(a.packed) == unsafe.StringData(b.packed) }
+	for i := range 1000 { // more than the cache holds
+		pairs := []Pair{{"key", strconv.Itoa(i)}, {"zone", "a"}}
+		if first, second := NewMetadata(pairs...), NewMetadata(pairs...); !slices.Equal(first.Pairs(), pairs) || !shared(first, second) {
+			t.Fatalf("%q: %v, %v", pairs, first, second)
+		}
+	}
+	long := Pair{"key", strings.Repeat("x", maxInterned)}
+	if first, second := NewMetadata(long), NewMetadata(long); first != second || shared(first, second) {
+		t.Error("long metadata is cached")
 	}
 }
 
@@ -125,7 +153,7 @@ func TestBeatSettings(t *testing.T) {
 	if interval := BeatInterval(short); interval != time.Second || BeatTimeout(short) < 3*interval || DeleteTimeout(short) < 3*interval {
 		t.Errorf("interval %v, timeouts %v and %v", interval, BeatTimeout(short), DeleteTimeout(short))
 	}
-	if BeatTimeout(nil) != 15*time.Second || DeleteTimeout(nil) != 30*time.Second || BeatInterval(nil) != 0 {
+	if BeatTimeout(Metadata{}) != 15*time.Second || DeleteTimeout(Metadata{}) != 30*time.Second || BeatInterval(Metadata{}) != 0 {
 		t.Error("wrong defaults")
 	}
 }

@@ -58,7 +58,7 @@ func (o *Override) Inherit(weight float64, enabled bool) Override {
 }
 
 // Empty reports whether the override sets nothing.
-func (o *Override) Empty() bool { return o.InheritsWeight && o.InheritsEnabled && len(o.Metadata) == 0 }
+func (o *Override) Empty() bool { return o.InheritsWeight && o.InheritsEnabled && o.Metadata.Empty() }
 
 // SetsEnabled reports whether the operator decides if the instance is online. o may be nil.
 func (o *Override) SetsEnabled() bool { return o != nil && !o.InheritsEnabled }

@@ -3,7 +3,6 @@ package naming
 import (
 	"encoding/json"
 	"errors"
-	"slices"
 	"strings"
 
 	"nactor/internal/errdefs"
@@ -21,7 +20,7 @@ const maxEcho = 256
 // trailing commas are ignored.
 func ParseMetadata(s string) (Metadata, error) {
 	if trimmed := strings.TrimSpace(s); trimmed == "" || trimmed == "{}" {
-		return nil, nil
+		return Metadata{}, nil
 	}
 	if m, ok := parseFlatObject(s); ok {
 		return m, nil
@@ -30,29 +29,11 @@ func ParseMetadata(s string) (Metadata, error) {
 	for _, piece := range javaSplit(s, ",") {
 		kv := javaSplit(piece, "=")
 		if len(kv) != 2 {
-			return nil, errdefs.Rejected("metadata format incorrect:%s", errdefs.Truncate(s, maxEcho))
+			return Metadata{}, errdefs.Rejected("metadata format incorrect:%s", errdefs.Truncate(s, maxEcho))
 		}
 		pairs = append(pairs, Pair{kv[0], kv[1]})
 	}
-	return NewMetadata(pairs), nil
-}
-
-// NewMetadata converts pairs to Metadata, taking ownership of the slice. If a key is repeated, the
-// last value wins.
-func NewMetadata(pairs []Pair) Metadata {
-	if len(pairs) == 0 {
-		return nil
-	}
-	slices.SortStableFunc(pairs, comparePairs)
-	n := 0
-	for i := 1; i < len(pairs); i++ {
-		if pairs[i].Key != pairs[n].Key {
-			n++
-		}
-		pairs[n] = pairs[i]
-	}
-	clear(pairs[n+1:])
-	return pairs[: n+1 : n+1]
+	return NewMetadata(pairs...), nil
 }
 
 // javaSplit splits as Java's String.split does: empty pieces at the end are dropped, but
@@ -70,8 +51,8 @@ func javaSplit(s, sep string) []string {
 
 // parseFlatObject parses a JSON object of scalars. It treats null as an empty object.
 func parseFlatObject(s string) (Metadata, bool) {
-	if pairs, ok := plainObject(s); ok {
-		return NewMetadata(pairs), true
+	if pairs, ok := plainObject(make([]Pair, 0, usualPairs), s); ok {
+		return NewMetadata(pairs...), true
 	}
 	return parseAnyObject(s)
 }
@@ -79,7 +60,7 @@ func parseFlatObject(s string) (Metadata, bool) {
 func parseAnyObject(s string) (Metadata, bool) {
 	var object map[string]*scalar // null is a nil pointer
 	if json.Unmarshal([]byte(s), &object) != nil {
-		return nil, false
+		return Metadata{}, false
 	}
 	pairs := make([]Pair, 0, len(object))
 	for key, value := range object {
@@ -87,7 +68,7 @@ func parseAnyObject(s string) (Metadata, bool) {
 			pairs = append(pairs, Pair{key, string(*value)})
 		}
 	}
-	return NewMetadata(pairs), true
+	return NewMetadata(pairs...), true
 }
 
 // scalar is the text of a JSON string, number or boolean.

@@ -11,26 +11,26 @@ import (
 
 func TestParseMetadata(t *testing.T) {
 	m := func(kv ...string) Metadata {
-		var md Metadata
+		var pairs []Pair
 		for i := 0; i < len(kv); i += 2 {
-			md = append(md, Pair{kv[i], kv[i+1]})
+			pairs = append(pairs, Pair{kv[i], kv[i+1]})
 		}
-		return md
+		return NewMetadata(pairs...)
 	}
 	good := []struct {
 		in   string
 		want Metadata
 	}{
-		{"", nil},
-		{" \t ", nil},
-		{"{}", nil},
-		{" { } ", nil},
-		{"null", nil},
+		{"", m()},
+		{" \t ", m()},
+		{"{}", m()},
+		{" { } ", m()},
+		{"null", m()},
 		{`{"b":"2","a":"1"}`, m("a", "1", "b", "2")},
 		{`{"a":1,"b":1.50,"c":true,"d":false,"e":-1e3}`, m("a", "1", "b", "1.50", "c", "true", "d", "false", "e", "-1e3")},
 		{`{"a":null,"b":"x"}`, m("b", "x")},
 		{`{"a":"1","a":"2"}`, m("a", "2")},
-		{`{"a":"1","a":null}`, nil},
+		{`{"a":"1","a":null}`, m()},
 		{`{"a":"\u00e9\n\"","\u0062":""}`, m("a", "é\n\"", "b", "")},
 		{`{"huge":123456789012345678901234567890}`, m("huge", "123456789012345678901234567890")},
 		{"a=1", m("a", "1")},
@@ -39,7 +39,7 @@ func TestParseMetadata(t *testing.T) {
 		{" a = 1 ", m(" a ", " 1 ")},
 		{"=v", m("", "v")},
 		{"a=b=", m("a", "b")},
-		{",", nil},
+		{",", m()},
 		{"é=ü", m("é", "ü")},
 	}
 	for _, tt := range good {
@@ -78,12 +78,12 @@ func TestPlainObject(t *testing.T) {
 		s += `}`
 		at := random.IntN(len(s) + 1)
 		s = s[:at] + noise[random.IntN(len(noise))] + s[at:]
-		pairs, ok := plainObject(s)
+		pairs, ok := plainObject(nil, s)
 		if !ok {
 			continue
 		}
 		fast++
-		if want, valid := parseAnyObject(s); !valid || !NewMetadata(pairs).Equal(want) {
+		if want, valid := parseAnyObject(s); !valid || !NewMetadata(pairs...).Equal(want) {
 			t.Fatalf("%q: %v, by encoding/json %v, %v", s, pairs, want, valid)
 		}
 	}
@@ -91,7 +91,7 @@ func TestPlainObject(t *testing.T) {
 		t.Errorf("only %d plain objects: the test proves nothing", fast)
 	}
 	for _, s := range []string{`{"preserved.register.source":"SPRING_CLOUD"}`, ` { "a" : "1", "é" : "中" } `} {
-		if _, ok := plainObject(s); !ok {
+		if _, ok := plainObject(nil, s); !ok {
 			t.Errorf("%s missed the fast path", s)
 		}
 	}

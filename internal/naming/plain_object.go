@@ -1,20 +1,16 @@
 package naming
 
-import (
-	"strings"
-	"unicode/utf8"
-)
+import "unicode/utf8"
 
 // plainObject is the fast path for the metadata of nearly all registrations: a JSON object of
 // strings without escapes. With jsontext.Decoder, a registration with a few keys would take up to 2%
 // more CPU time, and one with the 20 keys of a Dubbo provider about 4% more. plainObject returns false
-// for any other input, valid or not. The pairs share memory with s.
-func plainObject(s string) ([]Pair, bool) {
+// for any other input, valid or not. It appends to pairs; what it appends shares memory with s.
+func plainObject(pairs []Pair, s string) ([]Pair, bool) {
 	rest, ok := consumeByte(s, '{')
 	if !ok || !utf8.ValidString(s) {
 		return nil, false
 	}
-	pairs := make([]Pair, 0, strings.Count(rest, `"`)/4)
 	for {
 		key, afterKey, hasKey := plainString(rest)
 		afterColon, hasColon := consumeByte(afterKey, ':')

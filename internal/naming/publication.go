@@ -30,7 +30,7 @@ func NewPublication(client *Client, version Version, instances []*Instance) *Pub
 		return cmp.Or(
 			a.Compare(b),
 			cmp.Compare(a.Weight, b.Weight),
-			slices.CompareFunc(a.Metadata, b.Metadata, compareValues),
+			a.Metadata.compare(b.Metadata),
 			strings.Compare(a.ID, b.ID),
 		)
 	})
@@ -43,10 +43,6 @@ func NewPublication(client *Client, version Version, instances []*Instance) *Pub
 
 // MaxPublication is the maximum number of instances in a publication.
 const MaxPublication = 10_000
-
-func compareValues(a, b Pair) int {
-	return cmp.Or(comparePairs(a, b), strings.Compare(a.Value, b.Value))
-}
 
 // Withdrawn reports whether p is a tombstone.
 func (p *Publication) Withdrawn() bool { return len(p.Instances) == 0 }

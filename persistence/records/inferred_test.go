@@ -16,7 +16,7 @@ func TestEditByOldReleaseVoidsGuesses(t *testing.T) {
 	}
 	for _, edited := range []naming.Override{
 		{Weight: 6, Enabled: true, InheritsEnabled: true},
-		{Weight: 5, Enabled: true, InheritsEnabled: true, Metadata: naming.Metadata{{Key: "k"}}},
+		{Weight: 5, Enabled: true, InheritsEnabled: true, Metadata: naming.NewMetadata(naming.Pair{Key: "k"})},
 		{Weight: 5, Enabled: true}, // a PUT of the listed values
 	} {
 		r := fromOverride(&edited)

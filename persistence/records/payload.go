@@ -148,7 +148,7 @@ func metadataStrings(m map[string]string, f func(...string)) {
 }
 
 func fromMetadata(m naming.Metadata) map[string]string {
-	if len(m) == 0 {
+	if m.Empty() {
 		return nil
 	}
 	return m.Map()
@@ -236,8 +236,8 @@ func (r overrideRecord) override() *naming.Override {
 // overrideChecksum covers the fields that 0.6.0 writes. It is part of the storage format.
 func overrideChecksum(o *naming.Override) uint32 {
 	text := fmt.Appendf(nil, "%g %t", o.Weight, o.Enabled)
-	for _, p := range o.Metadata {
-		text = fmt.Appendf(text, " %x=%x", p.Key, p.Value)
+	for key, value := range o.Metadata.All() {
+		text = fmt.Appendf(text, " %x=%x", key, value)
 	}
 	return crc32.ChecksumIEEE(text)
 }

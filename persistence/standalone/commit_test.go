@@ -248,7 +248,7 @@ func TestUnstorableRecords(t *testing.T) {
 		"zero byte in name":    in(func(r *naming.Record) { r.Key.Name = "a\x00b" }),
 		"ambiguous name":       in(func(r *naming.Record) { r.Key.Group = "a@@b" }),
 		"very long name":       in(func(r *naming.Record) { r.Key.Name = strings.Repeat("x", 40000) }),
-		"invalid UTF-8":        in(func(r *naming.Record) { r.Instance.Metadata = naming.Metadata{{Key: "k", Value: "\xff"}} }),
+		"invalid UTF-8":        in(func(r *naming.Record) { r.Instance.Metadata = naming.NewMetadata(naming.Pair{Key: "k", Value: "\xff"}) }),
 		"NaN weight":           in(func(r *naming.Record) { r.Instance.Weight = math.NaN() }),
 	} {
 		if err := storetest.Commit(b, storetest.Instance(storetest.Key, 2), r); errdefs.KindOf(err) != errdefs.KindInvalid {

@@ -387,7 +387,7 @@ func (p *restorer) settings(v *naming.View, want naming.ServiceMeta, do func(bac
 		have = backup.ServiceOf(v.Key, *v.Meta, nil)
 	}
 	current := have.Meta()
-	isDefault := current.ProtectThreshold == 0 && len(current.Metadata) == 0 && current.Selector.Type == "none"
+	isDefault := current.ProtectThreshold == 0 && current.Metadata.Empty() && current.Selector.Type == "none"
 	clusters := current.Clusters
 	current.Clusters, want.Clusters = nil, slices.Clone(want.Clusters)
 	wantClusters := want.Clusters

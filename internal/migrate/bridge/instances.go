@@ -31,7 +31,7 @@ const (
 // instancePart identifies an instance within its service.
 func instancePart(in *naming.Instance) string { return net.JoinHostPort(in.IP, strconv.Itoa(in.Port)) }
 
-var markKey = naming.Metadata{{Key: naming.MetaBridge}}
+var markKey = naming.NewMetadata(naming.Pair{Key: naming.MetaBridge})
 
 // instanceFields returns the fields of an instance, which may be nil. Each side checks the health
 // itself.

@@ -52,9 +52,9 @@ func edits(copied, registered, own []*naming.Instance) naming.Patch {
 			patch.Enabled, patch.Guesses = new(true), append(patch.Guesses, found...)
 		}
 	}
-	var metadata naming.Metadata
+	var metadata []naming.Pair
 	var guesses naming.Guesses
-	for _, pair := range first.Metadata {
+	for _, pair := range first.Metadata.Pairs() {
 		found := guessesAbout(naming.MetadataField(pair.Key), copied, registered, own)
 		if found == nil {
 			continue
@@ -66,7 +66,7 @@ func edits(copied, registered, own []*naming.Instance) naming.Patch {
 		guesses = append(guesses, found...)
 	}
 	if metadata != nil {
-		patch.Metadata = &metadata
+		patch.Metadata = new(naming.NewMetadata(metadata...))
 		patch.Guesses = append(patch.Guesses, guesses...)
 	}
 	return patch

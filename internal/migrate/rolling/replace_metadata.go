@@ -71,7 +71,7 @@ func setClusterMetadata(
 	ctx context.Context, nactor *api.Client, s *api.Service, name string, metadata naming.Metadata,
 ) (changed bool, err error) {
 	cluster := wire.ClusterOf(s.Meta, name)
-	if len(cluster.Metadata) > 0 {
+	if !cluster.Metadata.Empty() {
 		return false, nil
 	}
 	cluster.Metadata = metadata

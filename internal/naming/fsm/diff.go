@@ -68,8 +68,8 @@ func flatten(v *naming.View) map[string]map[string]string {
 }
 
 func addMetadata(m naming.Metadata, into map[string]string) map[string]string {
-	for _, p := range m {
-		into["metadata "+p.Key] = strconv.Quote(p.Value)
+	for key, value := range m.All() {
+		into["metadata "+key] = strconv.Quote(value)
 	}
 	return into
 }

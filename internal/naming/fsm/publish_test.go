@@ -16,7 +16,7 @@ func publishing(connection string, version uint64, instances ...string) naming.P
 	for _, text := range instances {
 		ip, protocol, _ := strings.Cut(text, "/")
 		in := inst(ip, true)
-		in.Metadata = naming.Metadata{{Key: "protocol", Value: protocol}}
+		in.Metadata = naming.NewMetadata(naming.Pair{Key: "protocol", Value: protocol})
 		all = append(all, in)
 	}
 	return naming.Publish{Publication: naming.NewPublication(&naming.Client{ID: connection, Node: connection}, naming.Version{Time: version}, all)}

@@ -44,7 +44,7 @@ func TestReRegistrationOverwrites(t *testing.T) {
 	again.Weight = 0.001
 	s.Step(at(16*time.Second), naming.Register{Instance: again})
 	got := s.View().Instances[0]
-	if !got.Healthy || !got.Enabled || got.Weight != 0.01 || len(got.Metadata) != 0 {
+	if !got.Healthy || !got.Enabled || got.Weight != 0.01 || !got.Metadata.Empty() {
 		t.Fatalf("after registering again: %+v", got)
 	}
 	if e := s.Step(at(30*time.Second), naming.Tick{}); e.Changed {

@@ -34,7 +34,7 @@ func AppendInstance(dst []byte, key naming.Key, in *naming.Instance, healthy boo
 	dst = appendIntField(dst, `,"instanceHeartBeatInterval":`, interval)
 	dst = appendIntField(dst, `,"instanceHeartBeatTimeOut":`, unhealthy)
 	dst = appendIntField(dst, `,"ipDeleteTimeout":`, deleted)
-	if len(in.Metadata) == 0 {
+	if in.Metadata.Empty() {
 		dst = append(dst, `,"instanceIdGenerator":"simple"`...)
 	} else if g, ok := in.Metadata.Get(naming.MetaIDGenerator); ok {
 		dst = appendStringField(dst, `,"instanceIdGenerator":`, g)
@@ -58,7 +58,7 @@ func appendGrouped(dst []byte, key naming.Key) []byte {
 // millis reads a setting as Nacos's Instance class does: the metadata value if it is all
 // digits, and def otherwise.
 func millis(m naming.Metadata, key string, def time.Duration) int64 {
-	if len(m) == 0 {
+	if m.Empty() {
 		return def.Milliseconds()
 	}
 	v, _ := m.Get(key)

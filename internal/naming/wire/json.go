@@ -56,13 +56,14 @@ func appendFloat(dst []byte, f float64, bits int) []byte {
 // AppendMetadata appends m as a JSON object of strings.
 func AppendMetadata(dst []byte, m naming.Metadata) []byte {
 	dst = append(dst, '{')
-	for i := range m {
-		if i > 0 {
+	first := len(dst)
+	for key, value := range m.All() {
+		if len(dst) > first {
 			dst = append(dst, ',')
 		}
-		dst = AppendString(dst, m[i].Key)
+		dst = AppendString(dst, key)
 		dst = append(dst, ':')
-		dst = AppendString(dst, m[i].Value)
+		dst = AppendString(dst, value)
 	}
 	return append(dst, '}')
 }

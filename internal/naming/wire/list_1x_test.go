@@ -12,7 +12,7 @@ import (
 
 func TestListV1(t *testing.T) {
 	golden(t, "list_1x_unknown", AppendListV1(nil, key, nil, query("a,b")))
-	v := view(instance("1.1.1.1", "DEFAULT", true, naming.Metadata{{Key: "app", Value: "shop"}}), instance("2.2.2.2", "other", false, nil))
+	v := view(instance("1.1.1.1", "DEFAULT", true, naming.NewMetadata(naming.Pair{Key: "app", Value: "shop"})), instance("2.2.2.2", "other", false, nil))
 	v.Meta = &naming.ServiceMeta{}
 	golden(t, "list_1x", AppendListV1(nil, key, v, query("")))
 	q := query("other")
@@ -27,7 +27,7 @@ func TestList142(t *testing.T) {
 	disabled := instance("3.3.3.3", "other", true, nil)
 	disabled.Enabled = false
 	v := view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "other", false, nil), disabled)
-	v.Meta = &naming.ServiceMeta{ProtectThreshold: 0.4, Metadata: naming.Metadata{{Key: "k", Value: "v"}}}
+	v.Meta = &naming.ServiceMeta{ProtectThreshold: 0.4, Metadata: naming.NewMetadata(naming.Pair{Key: "k", Value: "v"})}
 	golden(t, "list_142", AppendList142(nil, key, v, query142("")))
 	q := query142("DEFAULT")
 	q.Grouped = true
@@ -118,8 +118,8 @@ func TestOther1XForms(t *testing.T) {
 }
 
 func TestFilter(t *testing.T) {
-	v := view(instance("1.1.1.1", "DEFAULT", true, naming.Metadata{{Key: "zone", Value: "a"}}))
-	v.Meta = &naming.ServiceMeta{Metadata: naming.Metadata{{Key: "team", Value: "x"}}}
+	v := view(instance("1.1.1.1", "DEFAULT", true, naming.NewMetadata(naming.Pair{Key: "zone", Value: "a"})))
+	v.Meta = &naming.ServiceMeta{Metadata: naming.NewMetadata(naming.Pair{Key: "team", Value: "x"})}
 	for s, want := range map[string]bool{
 		"": true, `{"type":"none"}`: true, `{"type":"label"}`: true, `{"type":"label","expression":"OTHER.k='v'"}`: true,
 		`{"type":"label","expression":"INSTANCE.metadata.zone = 'a'"}`: true, `{"type":"label","expression":"INSTANCE.metadata.zone = 'b'"}`: false,

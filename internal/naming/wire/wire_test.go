@@ -68,12 +68,12 @@ func query(clusters string) Query { return Query{Clusters: clusters, CacheMillis
 
 func TestInstance(t *testing.T) {
 	golden(t, "instance", AppendInstance(nil, key, instance("1.1.1.1", "DEFAULT", true, nil), true))
-	in := instance("1.1.1.1", "c", false, naming.Metadata{
-		{Key: naming.MetaBeatInterval, Value: "3000"}, {Key: naming.MetaBeatTimeout, Value: "-6000"}, {Key: naming.MetaIDGenerator, Value: "snowflake"}, {Key: naming.MetaDeleteTimeout, Value: "99999999999999999999"},
-	})
+	in := instance("1.1.1.1", "c", false, naming.NewMetadata(
+		naming.Pair{Key: naming.MetaBeatInterval, Value: "3000"}, naming.Pair{Key: naming.MetaBeatTimeout, Value: "-6000"}, naming.Pair{Key: naming.MetaIDGenerator, Value: "snowflake"}, naming.Pair{Key: naming.MetaDeleteTimeout, Value: "99999999999999999999"},
+	))
 	in.Weight, in.Enabled, in.Ephemeral = 0.5, false, false
 	golden(t, "instance_metadata", AppendInstance(nil, key, in, false))
-	golden(t, "instance_no_generator", AppendInstance(nil, key, instance("1.1.1.1", "DEFAULT", true, naming.Metadata{{Key: "a", Value: "b"}}), true))
+	golden(t, "instance_no_generator", AppendInstance(nil, key, instance("1.1.1.1", "DEFAULT", true, naming.NewMetadata(naming.Pair{Key: "a", Value: "b"})), true))
 	golden(t, "detail", AppendDetail(nil, "service", key, instance("1.1.1.1", "DEFAULT", true, nil)))
 	golden(t, "statuses", AppendStatuses(nil, view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "DEFAULT", false, nil))))
 	golden(t, "statuses_unknown", AppendStatuses(nil, nil))
@@ -176,10 +176,10 @@ func TestService(t *testing.T) {
 	v := view(instance("1.1.1.1", "DEFAULT", true, nil), instance("1.1.1.2", "web", false, nil))
 	v.Meta = &naming.ServiceMeta{
 		ProtectThreshold: 0.8,
-		Metadata:         naming.Metadata{{Key: "k", Value: "v"}},
+		Metadata:         naming.NewMetadata(naming.Pair{Key: "k", Value: "v"}),
 		Selector:         naming.Selector{Type: "label", Expression: "CONSUMER.label.A = PROVIDER.label.A & CONSUMER.label.B = PROVIDER.label.B"},
 		Clusters: []naming.ClusterMeta{{
-			Name: "web", CheckPort: 8081, Metadata: naming.Metadata{{Key: "c", Value: "d"}},
+			Name: "web", CheckPort: 8081, Metadata: naming.NewMetadata(naming.Pair{Key: "c", Value: "d"}),
 			Checker: naming.HealthChecker{Type: "HTTP", Path: "/p", Headers: "k:v", ExpectedResponseCode: 200},
 		}},
 	}
@@ -294,7 +294,7 @@ func TestSplitClusters(t *testing.T) {
 func viewWithTenInstances() *naming.View {
 	v := view()
 	for i := range 10 {
-		in := instance("10.0.0."+string(rune('0'+i)), "DEFAULT", true, naming.Metadata{{Key: "preserved.register.source", Value: "SPRING_CLOUD"}})
+		in := instance("10.0.0."+string(rune('0'+i)), "DEFAULT", true, naming.NewMetadata(naming.Pair{Key: "preserved.register.source", Value: "SPRING_CLOUD"}))
 		v.Instances = append(v.Instances, in)
 	}
 	return v

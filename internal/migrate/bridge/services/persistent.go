@@ -39,7 +39,7 @@ func (s *Service) unmark(in *naming.Instance) (*naming.Instance, bool) {
 		return in, false
 	}
 	out := *in
-	out.Metadata = in.Metadata.Without(naming.Metadata{{Key: naming.MetaBridge}})
+	out.Metadata = in.Metadata.Without(naming.NewMetadata(naming.Pair{Key: naming.MetaBridge}))
 	return &out, true
 }
 

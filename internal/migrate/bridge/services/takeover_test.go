@@ -30,7 +30,7 @@ func newTakeover(t *testing.T, list ...*naming.Instance) *takeover {
 
 func entry(protocol string) *naming.Instance {
 	return &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: 1, Enabled: true, Healthy: true, Ephemeral: true,
-		Metadata: naming.Metadata{{Key: "protocol", Value: protocol}}}
+		Metadata: naming.NewMetadata(naming.Pair{Key: "protocol", Value: protocol})}
 }
 
 func (w *takeover) do(cmd naming.Command) {
