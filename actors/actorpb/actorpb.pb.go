@@ -1965,7 +1965,7 @@ func (x *Show) GetStructure() uint32 {
 
 type Register struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Instance      *Instance              `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"`
+	Instance      []byte                 `protobuf:"bytes,1,opt,name=instance,proto3" json:"instance,omitempty"` // an Instance
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2000,7 +2000,7 @@ func (*Register) Descriptor() ([]byte, []int) {
 	return file_actors_actorpb_actorpb_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *Register) GetInstance() *Instance {
+func (x *Register) GetInstance() []byte {
 	if x != nil {
 		return x.Instance
 	}
@@ -5977,9 +5977,9 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\tstructure\x18\x01 \x01(\rR\tstructure\x120\n" +
 	"\acommand\x18\x02 \x01(\v2\x16.nactor.actors.CommandR\acommand\"$\n" +
 	"\x04Show\x12\x1c\n" +
-	"\tstructure\x18\x01 \x01(\rR\tstructure\"?\n" +
-	"\bRegister\x123\n" +
-	"\binstance\x18\x01 \x01(\v2\x17.nactor.actors.InstanceR\binstance\"n\n" +
+	"\tstructure\x18\x01 \x01(\rR\tstructure\"&\n" +
+	"\bRegister\x12\x1a\n" +
+	"\binstance\x18\x01 \x01(\fR\binstance\"n\n" +
 	"\aPublish\x12 \n" +
 	"\vpublication\x18\x01 \x01(\fR\vpublication\x12)\n" +
 	"\x05named\x18\x02 \x01(\v2\x13.nactor.actors.AddrR\x05named\x12\x16\n" +
@@ -6421,58 +6421,57 @@ var file_actors_actorpb_actorpb_proto_depIdxs = []int32{
 	8,  // 31: nactor.actors.Command.version:type_name -> nactor.actors.Version
 	18, // 32: nactor.actors.Command.origin:type_name -> nactor.actors.Origin
 	17, // 33: nactor.actors.In.command:type_name -> nactor.actors.Command
-	2,  // 34: nactor.actors.Register.instance:type_name -> nactor.actors.Instance
-	1,  // 35: nactor.actors.Publish.named:type_name -> nactor.actors.Addr
-	1,  // 36: nactor.actors.Deregister.addr:type_name -> nactor.actors.Addr
-	1,  // 37: nactor.actors.Beat.addr:type_name -> nactor.actors.Addr
-	2,  // 38: nactor.actors.Beat.instance:type_name -> nactor.actors.Instance
-	1,  // 39: nactor.actors.Update.addr:type_name -> nactor.actors.Addr
-	3,  // 40: nactor.actors.Update.overlay:type_name -> nactor.actors.Overlay
-	1,  // 41: nactor.actors.Patch.addr:type_name -> nactor.actors.Addr
-	1,  // 42: nactor.actors.ResetOverride.addr:type_name -> nactor.actors.Addr
-	1,  // 43: nactor.actors.EditMetadata.targets:type_name -> nactor.actors.Addr
-	1,  // 44: nactor.actors.SetHealth.addr:type_name -> nactor.actors.Addr
-	32, // 45: nactor.actors.Replies.replies:type_name -> nactor.actors.Reply
-	2,  // 46: nactor.actors.Reply.updated:type_name -> nactor.actors.Instance
-	7,  // 47: nactor.actors.Reply.shown:type_name -> nactor.actors.View
-	34, // 48: nactor.actors.Beats.services:type_name -> nactor.actors.ServiceBeats
-	0,  // 49: nactor.actors.ServiceBeats.key:type_name -> nactor.actors.Key
-	1,  // 50: nactor.actors.ServiceBeats.addrs:type_name -> nactor.actors.Addr
-	40, // 51: nactor.actors.ActorsAnswer.actors:type_name -> nactor.actors.Activation
-	41, // 52: nactor.actors.Activation.stats:type_name -> nactor.actors.ActorStats
-	45, // 53: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
-	45, // 54: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
-	44, // 55: nactor.actors.ConfigListenersAnswer.exits:type_name -> nactor.actors.ConfigExit
-	0,  // 56: nactor.actors.DiagnosticsQuery.checks:type_name -> nactor.actors.Key
-	0,  // 57: nactor.actors.DiagnosticsQuery.silence:type_name -> nactor.actors.Key
-	1,  // 58: nactor.actors.DiagnosticsQuery.instance:type_name -> nactor.actors.Addr
-	48, // 59: nactor.actors.DiagnosticsAnswer.checks:type_name -> nactor.actors.CheckResult
-	49, // 60: nactor.actors.DiagnosticsAnswer.changes:type_name -> nactor.actors.AuditEntry
-	1,  // 61: nactor.actors.CheckResult.addr:type_name -> nactor.actors.Addr
-	0,  // 62: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
-	0,  // 63: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
-	40, // 64: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
-	57, // 65: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
-	58, // 66: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
-	0,  // 67: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
-	0,  // 68: nactor.actors.Publication.key:type_name -> nactor.actors.Key
-	1,  // 69: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
-	0,  // 70: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
-	7,  // 71: nactor.actors.StructureAnswer.repaired:type_name -> nactor.actors.View
-	0,  // 72: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
-	63, // 73: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
-	0,  // 74: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
-	41, // 75: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
-	7,  // 76: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
-	7,  // 77: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
-	67, // 78: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
-	72, // 79: nactor.actors.UpgradeInstallation.standing:type_name -> nactor.actors.UpgradeStanding
-	40, // 80: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
-	81, // [81:81] is the sub-list for method output_type
-	81, // [81:81] is the sub-list for method input_type
-	81, // [81:81] is the sub-list for extension type_name
-	81, // [81:81] is the sub-list for extension extendee
-	0,  // [0:81] is the sub-list for field type_name
+	1,  // 34: nactor.actors.Publish.named:type_name -> nactor.actors.Addr
+	1,  // 35: nactor.actors.Deregister.addr:type_name -> nactor.actors.Addr
+	1,  // 36: nactor.actors.Beat.addr:type_name -> nactor.actors.Addr
+	2,  // 37: nactor.actors.Beat.instance:type_name -> nactor.actors.Instance
+	1,  // 38: nactor.actors.Update.addr:type_name -> nactor.actors.Addr
+	3,  // 39: nactor.actors.Update.overlay:type_name -> nactor.actors.Overlay
+	1,  // 40: nactor.actors.Patch.addr:type_name -> nactor.actors.Addr
+	1,  // 41: nactor.actors.ResetOverride.addr:type_name -> nactor.actors.Addr
+	1,  // 42: nactor.actors.EditMetadata.targets:type_name -> nactor.actors.Addr
+	1,  // 43: nactor.actors.SetHealth.addr:type_name -> nactor.actors.Addr
+	32, // 44: nactor.actors.Replies.replies:type_name -> nactor.actors.Reply
+	2,  // 45: nactor.actors.Reply.updated:type_name -> nactor.actors.Instance
+	7,  // 46: nactor.actors.Reply.shown:type_name -> nactor.actors.View
+	34, // 47: nactor.actors.Beats.services:type_name -> nactor.actors.ServiceBeats
+	0,  // 48: nactor.actors.ServiceBeats.key:type_name -> nactor.actors.Key
+	1,  // 49: nactor.actors.ServiceBeats.addrs:type_name -> nactor.actors.Addr
+	40, // 50: nactor.actors.ActorsAnswer.actors:type_name -> nactor.actors.Activation
+	41, // 51: nactor.actors.Activation.stats:type_name -> nactor.actors.ActorStats
+	45, // 52: nactor.actors.ConfigListenersQuery.like:type_name -> nactor.actors.ConfigListener
+	45, // 53: nactor.actors.ConfigListenersAnswer.listeners:type_name -> nactor.actors.ConfigListener
+	44, // 54: nactor.actors.ConfigListenersAnswer.exits:type_name -> nactor.actors.ConfigExit
+	0,  // 55: nactor.actors.DiagnosticsQuery.checks:type_name -> nactor.actors.Key
+	0,  // 56: nactor.actors.DiagnosticsQuery.silence:type_name -> nactor.actors.Key
+	1,  // 57: nactor.actors.DiagnosticsQuery.instance:type_name -> nactor.actors.Addr
+	48, // 58: nactor.actors.DiagnosticsAnswer.checks:type_name -> nactor.actors.CheckResult
+	49, // 59: nactor.actors.DiagnosticsAnswer.changes:type_name -> nactor.actors.AuditEntry
+	1,  // 60: nactor.actors.CheckResult.addr:type_name -> nactor.actors.Addr
+	0,  // 61: nactor.actors.AuditEntry.target:type_name -> nactor.actors.Key
+	0,  // 62: nactor.actors.DatabaseChanged.configurations:type_name -> nactor.actors.Key
+	40, // 63: nactor.actors.ClientsAnswer.actors:type_name -> nactor.actors.Activation
+	57, // 64: nactor.actors.ClientsAnswer.client:type_name -> nactor.actors.ClientState
+	58, // 65: nactor.actors.ClientState.publications:type_name -> nactor.actors.Publication
+	0,  // 66: nactor.actors.ClientState.subscriptions:type_name -> nactor.actors.Key
+	0,  // 67: nactor.actors.Publication.key:type_name -> nactor.actors.Key
+	1,  // 68: nactor.actors.Publication.addr:type_name -> nactor.actors.Addr
+	0,  // 69: nactor.actors.StructureAnswer.missing:type_name -> nactor.actors.Key
+	7,  // 70: nactor.actors.StructureAnswer.repaired:type_name -> nactor.actors.View
+	0,  // 71: nactor.actors.SubscribersQuery.like:type_name -> nactor.actors.Key
+	63, // 72: nactor.actors.SubscribersAnswer.subscriptions:type_name -> nactor.actors.Subscription
+	0,  // 73: nactor.actors.Subscription.key:type_name -> nactor.actors.Key
+	41, // 74: nactor.actors.ActorAnswer.stats:type_name -> nactor.actors.ActorStats
+	7,  // 75: nactor.actors.ActorAnswer.v1_state:type_name -> nactor.actors.View
+	7,  // 76: nactor.actors.ActorAnswer.v2_state:type_name -> nactor.actors.View
+	67, // 77: nactor.actors.UpgradeReport.differing:type_name -> nactor.actors.UpgradeDiffering
+	72, // 78: nactor.actors.UpgradeInstallation.standing:type_name -> nactor.actors.UpgradeStanding
+	40, // 79: nactor.actors.UpgradeAnswer.actor:type_name -> nactor.actors.Activation
+	80, // [80:80] is the sub-list for method output_type
+	80, // [80:80] is the sub-list for method input_type
+	80, // [80:80] is the sub-list for extension type_name
+	80, // [80:80] is the sub-list for extension extendee
+	0,  // [0:80] is the sub-list for field type_name
 }
 
 func init() { file_actors_actorpb_actorpb_proto_init() }

@@ -240,7 +240,7 @@ func FromCommand(id uint64, key naming.Key, cmd naming.Command, version naming.V
 	out := &Command{Id: id, Key: FromKey(key), Version: fromVersion(version)}
 	switch c := cmd.(type) {
 	case naming.Register:
-		out.Command = &Command_Register{&Register{Instance: FromInstance(c.Instance)}}
+		out.Command = &Command_Register{&Register{Instance: encodeInstance(c.Instance)}}
 	case naming.Deregister:
 		out.Command = &Command_Deregister{&Deregister{Addr: FromAddr(c.Addr), Ephemeral: c.Ephemeral, Client: c.Client}}
 	case naming.Publish:
@@ -315,8 +315,9 @@ func (c *Command) Naming() naming.Command {
 func (c *Command) unwrapped() naming.Command {
 	switch m := c.GetCommand().(type) {
 	case *Command_Register:
-		if in := m.Register.GetInstance().Naming(); in != nil {
-			return naming.Register{Instance: in}
+		b := m.Register.GetInstance()
+		if in, err := decodeInstance(b); err == nil && len(b) > 0 {
+			return naming.Register{Instance: &in}
 		}
 	case *Command_Deregister:
 		return naming.Deregister{Addr: m.Deregister.GetAddr().Naming(), Ephemeral: m.Deregister.GetEphemeral(), Client: m.Deregister.GetClient()}

@@ -140,7 +140,7 @@ func decodeVersion(b []byte) (v naming.Version, err error) {
 	return v, err
 }
 
-// decodeInstance decodes the instance of a registration.
+// decodeInstance is the inverse of [encodeInstance].
 func decodeInstance(b []byte) (in naming.Instance, err error) {
 	metadata := make([]string, 0, 2*usualPairs)
 	var client naming.Client

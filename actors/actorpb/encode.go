@@ -1,9 +1,11 @@
 package actorpb
 
 import (
+	"bytes"
+	"math"
 	"time"
 
-	"github.com/VictoriaMetrics/easyproto"
+	"google.golang.org/protobuf/encoding/protowire"
 
 	"nactor/internal/naming"
 )
@@ -13,70 +15,67 @@ import (
 // each. The field numbers are those of actorpb.proto. Strings were validated when they entered the
 // server; other nodes reject invalid UTF-8.
 
-var marshalers easyproto.MarshalerPool
+// usualSize is how many bytes of an encoding fit into a buffer on the stack.
+const usualSize = 1 << 10
 
 // EncodeService encodes a [Service]. The age of tombstones is relative to now.
 func EncodeService(key naming.Key, list []naming.Registration, now naming.Instant) []byte {
-	return AppendService(nil, key, list, now)
+	return bytes.Clone(AppendService(make([]byte, 0, usualSize), key, list, now))
 }
 
 // AppendService appends what [EncodeService] returns.
 func AppendService(b []byte, key naming.Key, list []naming.Registration, now naming.Instant) []byte {
-	m := marshalers.Get()
-	defer marshalers.Put(m)
-	service := m.MessageMarshaler()
-	k := service.AppendMessage(1)
-	k.AppendString(1, key.Namespace)
-	k.AppendString(2, key.Group)
-	k.AppendString(3, key.Name)
-	for _, r := range list {
-		encodeRegistration(service.AppendMessage(2), r, now)
+	m, start := buffer(b).open(1)
+	m = m.string(1, key.Namespace).string(2, key.Group).string(3, key.Name).close(start)
+	for i := range list {
+		m, start = m.open(2)
+		m = m.registration(&list[i], now).close(start)
 	}
-	return m.Marshal(b)
+	return m
 }
 
 // EncodeRegistrations encodes each element as a [Registration]. The age of tombstones is relative
 // to now.
 func EncodeRegistrations(list []naming.Registration, now naming.Instant) [][]byte {
-	m := marshalers.Get()
-	defer marshalers.Put(m)
 	out := make([][]byte, len(list))
-	for i, r := range list {
-		m.Reset()
-		encodeRegistration(m.MessageMarshaler(), r, now)
-		out[i] = m.Marshal(nil)
+	for i := range list {
+		out[i] = bytes.Clone(make(buffer, 0, usualSize).registration(&list[i], now))
 	}
 	return out
 }
 
-func encodeRegistration(m *easyproto.MessageMarshaler, r naming.Registration, now naming.Instant) {
+// encodeInstance encodes an [Instance] as it was registered, without any override.
+func encodeInstance(in *naming.Instance) []byte {
+	return bytes.Clone(make(buffer, 0, usualSize).instanceFields(in, in.Client))
+}
+
+func (m buffer) registration(r *naming.Registration, now naming.Instant) buffer {
 	if r.Version != (naming.Version{}) {
-		v := m.AppendMessage(1)
-		v.AppendFixed64(1, r.Version.Time)
-		v.AppendFixed32(2, r.Version.Node)
+		v, start := m.open(1)
+		m = v.fixed64(1, r.Version.Time).fixed32(2, r.Version.Node).close(start)
 	}
 	switch {
 	case r.Publication != nil:
-		encodePublication(m, r.Publication)
+		m = m.publication(r.Publication)
 	case r.Instance != nil:
-		encodeInstance(m.AppendMessage(2), r.Instance, r.Instance.Client)
+		m = m.instance(2, r.Instance, r.Instance.Client)
 	case r.Addr != (naming.Addr{}):
-		encodeInstance(m.AppendMessage(2), &naming.Instance{IP: r.IP, Port: r.Port, Cluster: r.Cluster, Ephemeral: r.Ephemeral}, nil)
+		m = m.instance(2, &naming.Instance{IP: r.IP, Port: r.Port, Cluster: r.Cluster, Ephemeral: r.Ephemeral}, nil)
 	}
-	m.AppendUint32(3, wireHealth[r.Health])
-	m.AppendFixed64(4, r.HealthTime)
+	m = m.uint32(3, wireHealth[r.Health]).fixed64(4, r.HealthTime)
 	if r.Health == naming.Expired {
-		m.AppendUint32(5, uint32(max(0, now.Since(r.RemovedAt)).Milliseconds()))
+		m = m.uint32(5, uint32(max(0, now.Since(r.RemovedAt)).Milliseconds()))
 	}
 	if r.Health == naming.Late {
-		m.AppendBool(6, true)
+		m = m.bool(6, true)
 	}
 	if r.SilentSince != 0 {
-		m.AppendUint32(7, uint32(min(max(0, now.Since(r.SilentSince)), maxSilence).Milliseconds()))
+		m = m.uint32(7, uint32(min(max(0, now.Since(r.SilentSince)), maxSilence).Milliseconds()))
 	}
 	if r.Twin {
-		m.AppendBool(10, true)
+		m = m.bool(10, true)
 	}
+	return m
 }
 
 // The values of Registration.health.
@@ -93,44 +92,40 @@ var wireHealth = [...]uint32{
 // maxSilence keeps the start of a timeout within the range of the receiver's clock.
 const maxSilence = 23 * time.Hour
 
-func encodePublication(m *easyproto.MessageMarshaler, p *naming.Publication) {
+func (m buffer) publication(p *naming.Publication) buffer {
 	for i, in := range p.Instances {
 		if i == 0 {
-			encodeInstance(m.AppendMessage(2), in, p.Client)
+			m = m.instance(2, in, p.Client)
 		} else {
-			encodeInstance(m.AppendMessage(9), in, nil)
+			m = m.instance(9, in, nil)
 		}
 	}
-	publisher := m.AppendMessage(8)
-	publisher.AppendString(1, p.Client.ID)
-	publisher.AppendString(2, p.Client.Node)
-	publisher.AppendBool(3, p.Detached)
+	m, start := m.open(8)
+	return m.string(1, p.Client.ID).string(2, p.Client.Node).bool(3, p.Detached).close(start)
 }
 
-// encodeInstance encodes an instance as it was registered, without any override.
-func encodeInstance(m *easyproto.MessageMarshaler, in *naming.Instance, c *naming.Client) {
-	m.AppendString(1, in.IP)
-	m.AppendUint32(2, uint32(in.Port))
-	m.AppendString(3, in.Cluster)
-	m.AppendDouble(4, in.Weight)
-	m.AppendBool(5, in.Enabled)
-	m.AppendBool(6, in.Healthy)
-	m.AppendBool(7, in.Ephemeral)
+func (m buffer) instance(field byte, in *naming.Instance, c *naming.Client) buffer {
+	m, start := m.open(field)
+	return m.instanceFields(in, c).close(start)
+}
+
+func (m buffer) instanceFields(in *naming.Instance, c *naming.Client) buffer {
+	m = m.string(1, in.IP).uint32(2, uint32(in.Port)).string(3, in.Cluster).fixed64(4, math.Float64bits(in.Weight))
+	m = m.bool(5, in.Enabled).bool(6, in.Healthy).bool(7, in.Ephemeral)
 	for key, value := range in.Metadata.All() {
-		m.AppendString(8, key)
-		m.AppendString(8, value)
+		m = m.string(8, key).string(8, value)
 	}
 	if c != nil {
-		m.AppendString(10, c.ID)
-		m.AppendString(11, c.Node)
+		m = m.string(10, c.ID).string(11, c.Node)
 	}
 	if in.ID != "" {
-		m.AppendString(12, in.ID)
+		m = m.string(12, in.ID)
 	}
 	if in.Precedence != 0 {
-		m.AppendSint32(13, int32(in.Precedence))
+		m = m.uint32(13, uint32(protowire.EncodeZigZag(int64(in.Precedence))))
 	}
 	if in.EditedOffline {
-		m.AppendBool(14, true)
+		m = m.bool(14, true)
 	}
+	return m
 }
