@@ -75,13 +75,13 @@ func (f *feed) append(c change) uint64 {
 	return f.head
 }
 
-// read returns up to limit changes starting at seq. missed means that some were already trimmed.
-func (f *feed) read(seq uint64, limit int) (out []change, missed bool) {
+// read appends up to limit changes to out, starting at seq. missed means that some were already trimmed.
+func (f *feed) read(out []change, seq uint64, limit int) (_ []change, missed bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	first := f.head + 1 - uint64(len(f.changes))
 	if seq < first {
-		return nil, true
+		return out, true
 	}
 	all := f.changes[min(seq-first, uint64(len(f.changes))):]
 	return append(out, all[:min(limit, len(all))]...), false
@@ -98,10 +98,14 @@ func (f *feed) trim() {
 	for ; n < len(f.changes) && (first+uint64(n) <= minAcked || f.size > maxLag); n++ {
 		f.size -= len(f.changes[n].registrations)
 	}
-	clear(f.changes[:n])
-	f.changes = f.changes[n:]
-	if len(f.changes) == 0 {
-		f.changes = nil
+	switch rest := len(f.changes) - n; {
+	case rest == 0 && cap(f.changes) > maxChanges:
+		f.changes = nil // a burst does not keep its memory
+	case rest <= n: // cheaper than a new array at the next append
+		f.changes = slices.Delete(f.changes, 0, n)
+	default:
+		clear(f.changes[:n])
+		f.changes = f.changes[n:]
 	}
 }
 

@@ -106,16 +106,16 @@ func TestFeedIsBounded(t *testing.T) {
 	if len(f.changes) != maxLag/2 {
 		t.Errorf("%d changes of two instances are kept, not %d", len(f.changes), maxLag/2)
 	}
-	if _, missed := f.read(next, 1); !missed {
+	if _, missed := f.read(nil, next, 1); !missed {
 		t.Error("read reports no missed changes to a node that is too far behind")
 	}
 	next = f.skip(slow)
 	f.sweep()
-	if all, missed := f.read(next, 1); missed || len(all) != 0 || len(f.changes) != 0 {
+	if all, missed := f.read(nil, next, 1); missed || len(all) != 0 || len(f.changes) != 0 {
 		t.Errorf("after that node skipped ahead it reads %d changes, missed: %v; %d are kept", len(all), missed, len(f.changes))
 	}
 	f.append(change{})
-	if all, missed := f.read(next, 5); missed || len(all) != 1 {
+	if all, missed := f.read(nil, next, 5); missed || len(all) != 1 {
 		t.Errorf("then it reads %d changes, missed: %v", len(all), missed)
 	}
 }

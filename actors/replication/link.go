@@ -168,7 +168,7 @@ func (l *link) send() bool {
 	if !ok {
 		return false
 	}
-	changes, missed := l.r.feed.read(from, maxChanges)
+	changes, missed := l.r.feed.read(make([]change, 0, 32), from, maxChanges) // usually on the stack
 	if missed || len(changes) > 0 && l.r.stale() {
 		l.skip()
 		return true

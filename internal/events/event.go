@@ -2,6 +2,8 @@ package events
 
 import (
 	"cmp"
+	"encoding/binary"
+	"encoding/hex"
 	"fmt"
 	"net/netip"
 	"strconv"
@@ -173,7 +175,9 @@ func Identify(parts ...string) (id ID) {
 func (id ID) And(n uint64) ID { return ID(naming.Mix(uint64(id)*31 + n + 1)) }
 
 // MarshalText returns 16 hex digits, because JavaScript cannot hold the number.
-func (id ID) MarshalText() ([]byte, error) { return fmt.Appendf(nil, "%016x", uint64(id)), nil }
+func (id ID) MarshalText() ([]byte, error) {
+	return hex.AppendEncode(nil, binary.BigEndian.AppendUint64(make([]byte, 0, 8), uint64(id))), nil
+}
 
 // UnmarshalText is the inverse of [ID.MarshalText].
 func (id *ID) UnmarshalText(text []byte) error {

@@ -40,7 +40,7 @@ type Recorder struct {
 	deliveries deliveryTracker
 	store      *store
 	searches   chan struct{} // semaphore
-	spare      sync.Pool     // of *[]Event: the queues' other buffers, until the GC takes them after a burst
+	spare      sync.Pool     // of *[]Event: buffers for queues and batches, until the GC takes them after a burst
 
 	onConfigChange atomic.Pointer[func(Change, []Subscriber)]
 
@@ -97,11 +97,25 @@ func (r *Recorder) Record(e Event) {
 		return
 	}
 	if q.events == nil {
-		if spare, ok := r.spare.Get().(*[]Event); ok {
-			q.events = *spare
-		}
+		q.events = r.takeBuffer()
 	}
 	q.events = append(q.events, e)
+}
+
+// takeBuffer returns an empty list, which may be nil.
+func (r *Recorder) takeBuffer() []Event {
+	if spare, ok := r.spare.Get().(*[]Event); ok {
+		return *spare
+	}
+	return nil
+}
+
+// recycle keeps a list for [Recorder.takeBuffer].
+func (r *Recorder) recycle(list []Event) {
+	if list != nil {
+		clear(list)
+		r.spare.Put(new(list[:0]))
+	}
 }
 
 // Subscribe calls f with each event of this node, before damping and rate limits, one call at a time.
@@ -159,7 +173,8 @@ func (r *Recorder) flush(final bool) (responds bool) {
 	for i := range summaries {
 		r.complete(&summaries[i])
 	}
-	unwritten, err := r.write(append(batch, summaries...), now)
+	batch = append(batch, summaries...)
+	unwritten, err := r.write(batch, now)
 	for _, e := range unwritten {
 		if e.Kind == Omitted { // try again later
 			r.throttle.omit(gap{e.Cause, e.Of, e.Resource}, e.Count, e.Time)
@@ -167,7 +182,11 @@ func (r *Recorder) flush(final bool) (responds bool) {
 		}
 		r.drop(Disk, 1, now, err)
 	}
-	return !r.hung()
+	if r.hung() { // the write may still read the batch
+		return false
+	}
+	r.recycle(batch)
+	return true
 }
 
 // drain empties the queue of a class, and appends the events that are to be stored to batch.
@@ -177,7 +196,6 @@ func (r *Recorder) drain(c class, now time.Time, batch []Event) []Event {
 	queued, dropped := q.events, q.dropped
 	q.events, q.dropped = nil, 0
 	q.mu.Unlock()
-	admitted := queued[:0] // filter in place
 	for i := range queued {
 		e := &queued[i]
 		r.complete(e)
@@ -185,19 +203,18 @@ func (r *Recorder) drain(c class, now time.Time, batch []Event) []Event {
 			(*f)(e.withoutAudience())
 		}
 		if r.throttle.admit(e, now) {
-			admitted = append(admitted, *e)
+			if batch == nil {
+				batch = r.takeBuffer()
+			}
+			batch = append(batch, *e)
 		} else {
 			r.throttled.Add(1)
 		}
 	}
-	batch = append(batch, admitted...)
 	if dropped > 0 {
 		r.drop(QueueFull, dropped, now, nil)
 	}
-	clear(queued)
-	if queued != nil {
-		r.spare.Put(new(queued[:0]))
-	}
+	r.recycle(queued)
 	return batch
 }
 

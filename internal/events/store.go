@@ -52,6 +52,10 @@ type series struct {
 	bytes    int64      // in all segments
 	file     *os.File   // of the last segment, or nil if that is sealed
 	openedAt time.Time
+
+	// Buffers of a write.
+	line  Event
+	lines bytes.Buffer
 }
 
 // store holds the events of one node.
@@ -179,8 +183,8 @@ func (l *series) segmentSize() int64 { return min(maxSegment, max(blockSize, l.b
 // write appends events, and returns the rest of them if that fails.
 func (l *series) write(list []*Event, now time.Time) (rest []*Event, err error) {
 	const writeSize = 32 << 10
-	var lines bytes.Buffer
-	encoder := json.NewEncoder(&lines)
+	lines := &l.lines
+	encoder := json.NewEncoder(lines)
 	for len(list) > 0 {
 		seg, err := l.active(list[0].Seq, now)
 		if err != nil {
@@ -189,7 +193,10 @@ func (l *series) write(list []*Event, now time.Time) (rest []*Event, err error) 
 		lines.Reset()
 		n := 0
 		for ; n < len(list) && lines.Len() < writeSize && seg.size+int64(lines.Len()) < l.segmentSize(); n++ {
-			if encoder.Encode(list[n]) == nil { // it fails only for a time or number that JSON lacks
+			if l.line = *list[n]; l.line.Details == &noDetails {
+				l.line.Details = nil // spares the encoder a look at each field
+			}
+			if encoder.Encode(&l.line) == nil { // it fails only for a time or number that JSON lacks
 				seg.include(list[n].Seq, list[n].Time.UnixMicro())
 			}
 		}

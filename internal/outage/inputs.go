@@ -127,9 +127,11 @@ func (t *Tracker) Unavailable(key naming.Key, before, after *naming.View) {
 func (t *Tracker) Observe(e events.Event) {
 	switch e.Kind {
 	case events.InstanceRemoved, events.InstanceUnhealthy, events.InstanceOffline, events.InstanceChanged, events.AdminChange:
-	default:
-		return
+		t.observe(new(e)) // a copy, so that no other event goes to the heap
 	}
+}
+
+func (t *Tracker) observe(e *events.Event) {
 	key := naming.Key{Namespace: e.Namespace, Group: e.Group, Name: e.Service}
 	weightless := e.Weight != nil && *e.Weight == 0
 	switch {
@@ -148,7 +150,7 @@ func (t *Tracker) Observe(e events.Event) {
 		if l == nil { // the round drops it if another instance has a weight
 			l = t.begin(key, e.Time, now)
 		}
-		l.explain(&e, t.gone.appendTo(nil, key.Hash()), now)
+		l.explain(e, t.gone.appendTo(nil, key.Hash()), now)
 		t.dirty.add(key)
 	})
 }
