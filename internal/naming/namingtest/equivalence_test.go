@@ -164,9 +164,9 @@ func (c *commonSubset) adapt(cmd naming.Command) []naming.Command {
 
 func (c *commonSubset) adaptEdit(x naming.EditMetadata) []naming.Command {
 	if x.Remove {
-		x.Metadata = slices.DeleteFunc(slices.Clone(x.Metadata), func(p naming.Pair) bool {
+		x.Metadata = naming.NewMetadata(slices.DeleteFunc(x.Metadata.Pairs(), func(p naming.Pair) bool {
 			return !slices.ContainsFunc(operatorPairs, func(o naming.Pair) bool { return o.Key == p.Key })
-		})
+		})...)
 	}
 	all := len(x.Targets) == 0
 	if all {
