@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"nactor/internal/configs"
 	"nactor/internal/naming"
@@ -24,6 +25,7 @@ type Fleet struct {
 	Namespace           string // "" for public
 	Persistent          bool
 	LongTTL             bool // instances stay healthy for an hour without heartbeats
+	Dubbo               bool // each instance has the metadata of a Dubbo provider
 	// OwnAddresses gives each instance its own IP. Otherwise all services share the same ones, and
 	// Nacos treats them as a few clients with thousands of services each.
 	OwnAddresses bool
@@ -85,17 +87,34 @@ func formRequest(method, path, body string) []byte {
 // Register returns the registration request for instance i, as the 1.x Go SDK sends it.
 func (f Fleet) Register(i int) []byte {
 	service, ip, port := f.address(i)
-	metadata := "{}"
-	if f.LongTTL {
-		metadata = `{"preserved.heart.beat.timeout":"3600000","preserved.ip.delete.timeout":"3600000"}`
-	}
 	body := url.Values{
 		"namespaceId": {f.namespaceID()}, "serviceName": {groupPrefix + service}, "groupName": {"DEFAULT_GROUP"}, "app": {"bench"},
 		"clusterName": {"DEFAULT"}, "ip": {ip}, "port": {fmt.Sprint(port)}, "weight": {"1"}, "enable": {"true"}, "healthy": {"true"},
-		"metadata": {metadata}, "ephemeral": {fmt.Sprint(!f.Persistent)},
+		"metadata": {f.metadata(i)}, "ephemeral": {fmt.Sprint(!f.Persistent)},
 	}
 	return formRequest("POST", "/nacos/v1/ns/instance", body.Encode())
 }
+
+// metadata returns the metadata of instance i as JSON.
+func (f Fleet) metadata(i int) string {
+	var members []string
+	if f.LongTTL {
+		members = append(members, `"preserved.heart.beat.timeout":"3600000","preserved.ip.delete.timeout":"3600000"`)
+	}
+	if f.Dubbo {
+		const servicesPerApp, started = 20, 1_799_000_000_000
+		service, _ := f.locate(i)
+		members = append(members, fmt.Sprintf(dubboMetadata, service, service/servicesPerApp, 1000+i%30_000, started+int64(i)))
+	}
+	return "{" + strings.Join(members, ",") + "}"
+}
+
+// dubboMetadata has the keys of a Dubbo 3 provider, which are not sorted. Its process ID and start time make
+// it differ between instances, so a server cannot share it.
+const dubboMetadata = `"side":"provider","release":"3.3.6","methods":"create,cancel,find,list,pay,refund","deprecated":"false",` +
+	`"dubbo":"2.0.2","pid":"%[3]d","interface":"com.example.shop.api.Service%[1]d","service-name-mapping":"true","version":"1.0.0",` +
+	`"generic":"false","revision":"1.0.0","path":"com.example.shop.api.Service%[1]d","protocol":"dubbo","application":"shop-%[2]d",` +
+	`"prefer.serialization":"hessian2,fastjson2","dynamic":"true","category":"providers","anyhost":"true","timestamp":"%[4]d"`
 
 // Beat returns a full heartbeat for instance i, unescaped as the 1.x Go SDK sends it.
 func (f Fleet) Beat(i int) []byte {
