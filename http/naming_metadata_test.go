@@ -8,9 +8,8 @@ import (
 	"nactor/internal/naming"
 )
 
-// Instances with identical metadata share its memory, and a cache collision never returns the wrong
-// metadata.
-func TestMetadataIsShared(t *testing.T) {
+// A collision in the cache never returns the wrong metadata.
+func TestMetadataCache(t *testing.T) {
 	r := start(t)
 	register := func(port int, metadata string) naming.Metadata {
 		if a := r.send("POST", inst, fmt.Sprintf("serviceName=s&ip=10.0.0.1&port=%d&metadata=%s", port, metadata)); a.body != "ok" {
@@ -21,12 +20,16 @@ func TestMetadataIsShared(t *testing.T) {
 	for i := range 1000 { // more than the cache holds
 		text := fmt.Sprintf("key=%d", i)
 		first, second := register(1, text), register(2, text)
-		if v, _ := first.Get("key"); v != fmt.Sprint(i) || &first[0] != &second[0] {
+		if v, _ := first.Get("key"); v != fmt.Sprint(i) || first != second {
 			t.Fatalf("%s: %v, %v", text, first, second)
 		}
 	}
+	var cache metadataCache
 	long := "key=" + strings.Repeat("x", maxCachedMetadata)
-	if first, second := register(1, long), register(2, long); !first.Equal(second) || &first[0] == &second[0] {
-		t.Error("metadata over the size limit was cached")
+	cache.put(long, register(1, long))
+	for i := range cache {
+		if cache[i].Load() != nil {
+			t.Error("metadata over the size limit was cached")
+		}
 	}
 }

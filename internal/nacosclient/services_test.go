@@ -44,7 +44,7 @@ func services(t *testing.T, c *Client) []*Service {
 func TestServices(t *testing.T) {
 	none := naming.Selector{Type: "none"}
 	instance := func(ip string, port int, cluster string, weight float64, enabled, healthy bool, metadata ...naming.Pair) *naming.Instance {
-		return &naming.Instance{IP: ip, Port: port, Cluster: cluster, Weight: weight, Enabled: enabled, Healthy: healthy, Metadata: metadata}
+		return &naming.Instance{IP: ip, Port: port, Cluster: cluster, Weight: weight, Enabled: enabled, Healthy: healthy, Metadata: naming.NewMetadata(metadata...)}
 	}
 	rack := func(n string) []naming.Pair { return []naming.Pair{{Key: "rack", Value: n}, {Key: "zone", Value: "a"}} }
 	want := []*Service{

@@ -104,13 +104,14 @@ func FuzzMetadata(f *testing.F) {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, s string) {
-		m, err := ParseMetadata(s)
+		parsed, err := ParseMetadata(s)
 		if err != nil {
 			if len(err.Error()) > 2*maxEcho {
 				t.Errorf("error of %d bytes", len(err.Error()))
 			}
 			return
 		}
+		m := parsed.Pairs()
 		for i := range m {
 			if i > 0 && m[i-1].Key >= m[i].Key {
 				t.Fatalf("%q: keys not in order: %v", s, m)

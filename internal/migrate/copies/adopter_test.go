@@ -103,7 +103,7 @@ func adopterKnowing(own Registered, listed ...*naming.Instance) (*Adopter, *reco
 func instance(weight float64, metadata ...string) *naming.Instance {
 	in := &naming.Instance{IP: "127.0.0.1", Port: 80, Cluster: "DEFAULT", Weight: weight, Enabled: true, Healthy: true, Ephemeral: true}
 	for pair := range slices.Chunk(metadata, 2) {
-		in.Metadata = append(in.Metadata, naming.Pair{Key: pair[0], Value: pair[1]})
+		in.Metadata = in.Metadata.Merge(naming.NewMetadata(naming.Pair{Key: pair[0], Value: pair[1]}))
 	}
 	return in
 }

@@ -21,7 +21,7 @@ func pods(n int) *naming.View {
 	for i := range n {
 		pod := fmt.Sprintf("orders-7c9d5b6f48-%.3x", sha256.Sum256(fmt.Append(nil, i)))
 		metadata := map[string]string{"preserved.register.source": "SPRING_CLOUD", "pod": pod}
-		list = append(list, instance(fmt.Sprintf("10.9.%d.%d", i*7%250, i/2), fmt.Sprint("c", i%2), true, naming.MetadataOf(metadata)))
+		list = append(list, instance(fmt.Sprintf("10.9.%d.%d", i*7%250, i/2), fmt.Sprint("c", i%2), true, naming.MetadataOf(metadata).Pairs()...))
 	}
 	return view(list...)
 }
@@ -78,7 +78,7 @@ func TestWhichHostsAreCompressed(t *testing.T) {
 		{"small", pods(20), "", false},
 		{"unknown", nil, "", false},
 		{"filter too long to cache", pods(100), "c0," + strings.Repeat("x", 300), false},
-		{"incompressible", view(instance("1.1.1.1", "a", true, naming.MetadataOf(map[string]string{"key": string(noise)}))), "", false},
+		{"incompressible", view(instance("1.1.1.1", "a", true, naming.MetadataOf(map[string]string{"key": string(noise)}).Pairs()...)), "", false},
 	} {
 		var gap Gap
 		plain := AppendHosts(nil, tt.view, Query{Clusters: tt.clusters, Gap: &gap})

@@ -12,7 +12,7 @@ import (
 
 func TestListV1(t *testing.T) {
 	golden(t, "list_1x_unknown", AppendListV1(nil, key, nil, query("a,b")))
-	v := view(instance("1.1.1.1", "DEFAULT", true, naming.NewMetadata(naming.Pair{Key: "app", Value: "shop"})), instance("2.2.2.2", "other", false, nil))
+	v := view(instance("1.1.1.1", "DEFAULT", true, naming.Pair{Key: "app", Value: "shop"}), instance("2.2.2.2", "other", false))
 	v.Meta = &naming.ServiceMeta{}
 	golden(t, "list_1x", AppendListV1(nil, key, v, query("")))
 	q := query("other")
@@ -24,9 +24,9 @@ func TestListV1(t *testing.T) {
 func TestList142(t *testing.T) {
 	query142 := func(clusters string) Query142 { return Query142{Query: query(clusters), Env: "e"} }
 	golden(t, "list_142_unknown", AppendList142(nil, key, nil, query142("a,b")))
-	disabled := instance("3.3.3.3", "other", true, nil)
+	disabled := instance("3.3.3.3", "other", true)
 	disabled.Enabled = false
-	v := view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "other", false, nil), disabled)
+	v := view(instance("1.1.1.1", "DEFAULT", true), instance("2.2.2.2", "other", false), disabled)
 	v.Meta = &naming.ServiceMeta{ProtectThreshold: 0.4, Metadata: naming.NewMetadata(naming.Pair{Key: "k", Value: "v"})}
 	golden(t, "list_142", AppendList142(nil, key, v, query142("")))
 	q := query142("DEFAULT")
@@ -47,12 +47,12 @@ func TestList142(t *testing.T) {
 
 // The cached rendering equals a fresh one, whatever was queried before.
 func TestListCacheV1(t *testing.T) {
-	disabled := instance("3.3.3.3", "a", true, nil)
+	disabled := instance("3.3.3.3", "a", true)
 	disabled.Enabled = false
 	for _, list := range [][]*naming.Instance{
 		{},
-		{instance("1.1.1.1", "a", true, nil), instance("2.2.2.2", "b", false, nil), disabled},
-		{instance("2.2.2.2", "b", false, nil)},
+		{instance("1.1.1.1", "a", true), instance("2.2.2.2", "b", false), disabled},
+		{instance("2.2.2.2", "b", false)},
 		{disabled},
 	} {
 		cached := view(list...)
@@ -90,7 +90,7 @@ func TestChecksum(t *testing.T) {
 			m.Clusters = []naming.ClusterMeta{{Name: "DEFAULT", Checker: naming.HealthChecker{Type: "NONE"}}}
 		},
 	} {
-		in, meta := instance("1.1.1.1", "DEFAULT", true, nil), &naming.ServiceMeta{}
+		in, meta := instance("1.1.1.1", "DEFAULT", true), &naming.ServiceMeta{}
 		change(in, meta)
 		v := view(in)
 		v.Meta = meta
@@ -107,7 +107,7 @@ func TestChecksum(t *testing.T) {
 
 func TestOther1XForms(t *testing.T) {
 	golden(t, "beat_unknown_142", AppendBeatUnknown142(nil, 5000))
-	v := view(instance("1.1.1.1", "DEFAULT", true, nil))
+	v := view(instance("1.1.1.1", "DEFAULT", true))
 	v.Meta = &naming.ServiceMeta{Clusters: []naming.ClusterMeta{{Name: "web", CheckPort: 8081, Checker: naming.HealthChecker{Type: "NONE"}}}}
 	golden(t, "service_1x", AppendService(nil, key, v, true))
 	golden(t, "catalog_service_1x", AppendCatalogService(nil, v, true))
@@ -118,7 +118,7 @@ func TestOther1XForms(t *testing.T) {
 }
 
 func TestFilter(t *testing.T) {
-	v := view(instance("1.1.1.1", "DEFAULT", true, naming.NewMetadata(naming.Pair{Key: "zone", Value: "a"})))
+	v := view(instance("1.1.1.1", "DEFAULT", true, naming.Pair{Key: "zone", Value: "a"}))
 	v.Meta = &naming.ServiceMeta{Metadata: naming.NewMetadata(naming.Pair{Key: "team", Value: "x"})}
 	for s, want := range map[string]bool{
 		"": true, `{"type":"none"}`: true, `{"type":"label"}`: true, `{"type":"label","expression":"OTHER.k='v'"}`: true,

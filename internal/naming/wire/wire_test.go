@@ -56,8 +56,10 @@ var (
 	when = time.UnixMilli(1629600000000)
 )
 
-func instance(ip, cluster string, healthy bool, md naming.Metadata) *naming.Instance {
-	return &naming.Instance{IP: ip, Port: 80, Cluster: cluster, Weight: 1, Enabled: true, Healthy: healthy, Ephemeral: true, Metadata: md}
+func instance(ip, cluster string, healthy bool, metadata ...naming.Pair) *naming.Instance {
+	return &naming.Instance{
+		IP: ip, Port: 80, Cluster: cluster, Weight: 1, Enabled: true, Healthy: healthy, Ephemeral: true, Metadata: naming.NewMetadata(metadata...),
+	}
 }
 
 func view(list ...*naming.Instance) *naming.View {
@@ -67,31 +69,31 @@ func view(list ...*naming.Instance) *naming.View {
 func query(clusters string) Query { return Query{Clusters: clusters, CacheMillis: 10000, Now: when} }
 
 func TestInstance(t *testing.T) {
-	golden(t, "instance", AppendInstance(nil, key, instance("1.1.1.1", "DEFAULT", true, nil), true))
-	in := instance("1.1.1.1", "c", false, naming.NewMetadata(
+	golden(t, "instance", AppendInstance(nil, key, instance("1.1.1.1", "DEFAULT", true), true))
+	in := instance("1.1.1.1", "c", false, 
 		naming.Pair{Key: naming.MetaBeatInterval, Value: "3000"}, naming.Pair{Key: naming.MetaBeatTimeout, Value: "-6000"}, naming.Pair{Key: naming.MetaIDGenerator, Value: "snowflake"}, naming.Pair{Key: naming.MetaDeleteTimeout, Value: "99999999999999999999"},
-	))
+	)
 	in.Weight, in.Enabled, in.Ephemeral = 0.5, false, false
 	golden(t, "instance_metadata", AppendInstance(nil, key, in, false))
-	golden(t, "instance_no_generator", AppendInstance(nil, key, instance("1.1.1.1", "DEFAULT", true, naming.NewMetadata(naming.Pair{Key: "a", Value: "b"})), true))
-	golden(t, "detail", AppendDetail(nil, "service", key, instance("1.1.1.1", "DEFAULT", true, nil)))
-	golden(t, "statuses", AppendStatuses(nil, view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "DEFAULT", false, nil))))
+	golden(t, "instance_no_generator", AppendInstance(nil, key, instance("1.1.1.1", "DEFAULT", true, naming.Pair{Key: "a", Value: "b"}), true))
+	golden(t, "detail", AppendDetail(nil, "service", key, instance("1.1.1.1", "DEFAULT", true)))
+	golden(t, "statuses", AppendStatuses(nil, view(instance("1.1.1.1", "DEFAULT", true), instance("2.2.2.2", "DEFAULT", false))))
 	golden(t, "statuses_unknown", AppendStatuses(nil, nil))
-	p := instance("2.2.2.2", "DEFAULT", true, nil)
+	p := instance("2.2.2.2", "DEFAULT", true)
 	p.Ephemeral = false
-	golden(t, "updated", AppendUpdated(nil, []*naming.Instance{instance("2.2.2.2", "DEFAULT", true, nil), p}))
+	golden(t, "updated", AppendUpdated(nil, []*naming.Instance{instance("2.2.2.2", "DEFAULT", true), p}))
 	golden(t, "updated_none", AppendUpdated(nil, nil))
 }
 
 func TestList(t *testing.T) {
 	golden(t, "list_unknown", AppendList(nil, key, nil, query("")))
-	v := view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "other", false, nil))
+	v := view(instance("1.1.1.1", "DEFAULT", true), instance("2.2.2.2", "other", false))
 	golden(t, "list", AppendList(nil, key, v, query("")))
 	golden(t, "list_clusters", AppendList(nil, key, v, query("other,")))
 	q := query("")
 	q.HealthyOnly = true
 	golden(t, "list_healthy", AppendList(nil, key, v, q))
-	v = view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "DEFAULT", false, nil))
+	v = view(instance("1.1.1.1", "DEFAULT", true), instance("2.2.2.2", "DEFAULT", false))
 	v.Meta = &naming.ServiceMeta{ProtectThreshold: 0.8}
 	golden(t, "list_protected", AppendList(nil, key, v, q))
 	golden(t, "list_protected", AppendList(nil, key, v, q)) // from the cache
@@ -99,7 +101,7 @@ func TestList(t *testing.T) {
 
 // A view is encoded once for each selection, however many responses and pushes contain it.
 func TestHostsAreShared(t *testing.T) {
-	v := view(instance("1.1.1.1", "a", true, nil), instance("2.2.2.2", "b", true, nil))
+	v := view(instance("1.1.1.1", "a", true), instance("2.2.2.2", "b", true))
 	first := func(q Query) *byte {
 		_, gap := AppendServiceInfo(nil, key, v, q)
 		return &gap.Hosts.Bytes[0]
@@ -112,13 +114,13 @@ func TestHostsAreShared(t *testing.T) {
 
 // The cached rendering must equal a fresh one for every query.
 func TestListCache(t *testing.T) {
-	disabled := instance("3.3.3.3", "DEFAULT", true, nil)
+	disabled := instance("3.3.3.3", "DEFAULT", true)
 	disabled.Enabled = false
 	lists := [][]*naming.Instance{
 		{},
-		{instance("1.1.1.1", "a", true, nil)},
-		{instance("1.1.1.1", "a", true, nil), instance("2.2.2.2", "b", false, nil)},
-		{instance("1.1.1.1", "a", true, nil), disabled},
+		{instance("1.1.1.1", "a", true)},
+		{instance("1.1.1.1", "a", true), instance("2.2.2.2", "b", false)},
+		{instance("1.1.1.1", "a", true), disabled},
 		{disabled},
 	}
 	for _, list := range lists {
@@ -144,10 +146,10 @@ func TestListCache(t *testing.T) {
 }
 
 func TestPush(t *testing.T) {
-	v := view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "other", false, nil))
+	v := view(instance("1.1.1.1", "DEFAULT", true), instance("2.2.2.2", "other", false))
 	golden(t, "push_data", AppendPushData(nil, v, query("")))
 	golden(t, "push", AppendPush(nil, v, query("other"), 123456789))
-	v = view(instance("1.1.1.1", "DEFAULT", true, nil), instance("2.2.2.2", "other", false, nil))
+	v = view(instance("1.1.1.1", "DEFAULT", true), instance("2.2.2.2", "other", false))
 	v.Meta = &naming.ServiceMeta{ProtectThreshold: 0.5}
 	golden(t, "push_protected", AppendPushData(nil, v, query("other")))
 }
@@ -155,8 +157,8 @@ func TestPush(t *testing.T) {
 // The protect threshold applies to the subscriber's clusters, as in its list.
 func TestPushProtectsLikeList(t *testing.T) {
 	v := view(
-		instance("1.1.1.1", "east", true, nil), instance("1.1.1.2", "east", true, nil), instance("1.1.1.3", "east", false, nil),
-		instance("2.2.2.1", "west", false, nil), instance("2.2.2.2", "west", false, nil))
+		instance("1.1.1.1", "east", true), instance("1.1.1.2", "east", true), instance("1.1.1.3", "east", false),
+		instance("2.2.2.1", "west", false), instance("2.2.2.2", "west", false))
 	v.Meta = &naming.ServiceMeta{ProtectThreshold: 0.5}
 	for clusters, want := range map[string]int{"east": 2, "west": 2, "east,west": 5, "": 5, "north": 0} {
 		push := AppendPushData(nil, v, query(clusters))
@@ -173,7 +175,7 @@ func TestBeat(t *testing.T) {
 
 func TestService(t *testing.T) {
 	golden(t, "service_unknown", AppendService(nil, key, nil, false))
-	v := view(instance("1.1.1.1", "DEFAULT", true, nil), instance("1.1.1.2", "web", false, nil))
+	v := view(instance("1.1.1.1", "DEFAULT", true), instance("1.1.1.2", "web", false))
 	v.Meta = &naming.ServiceMeta{
 		ProtectThreshold: 0.8,
 		Metadata:         naming.NewMetadata(naming.Pair{Key: "k", Value: "v"}),
@@ -294,7 +296,7 @@ func TestSplitClusters(t *testing.T) {
 func viewWithTenInstances() *naming.View {
 	v := view()
 	for i := range 10 {
-		in := instance("10.0.0."+string(rune('0'+i)), "DEFAULT", true, naming.NewMetadata(naming.Pair{Key: "preserved.register.source", Value: "SPRING_CLOUD"}))
+		in := instance("10.0.0."+string(rune('0'+i)), "DEFAULT", true, naming.Pair{Key: "preserved.register.source", Value: "SPRING_CLOUD"})
 		v.Instances = append(v.Instances, in)
 	}
 	return v
@@ -352,7 +354,7 @@ func TestOwnIDIsExchanged(t *testing.T) {
 }
 
 func TestListsReportRaisedTimeouts(t *testing.T) {
-	in := instance("1.1.1.1", "a", true, naming.MetadataOf(map[string]string{naming.MetaBeatInterval: "20000"}))
+	in := instance("1.1.1.1", "a", true, naming.MetadataOf(map[string]string{naming.MetaBeatInterval: "20000"}).Pairs()...)
 	const want = `"instanceHeartBeatTimeOut":60000,"ipDeleteTimeout":120000`
 	if got := string(AppendInstance(nil, key, in, true)); !strings.Contains(got, want) {
 		t.Errorf("got %s, want %s", got, want)
