@@ -3,6 +3,7 @@ package naming
 import (
 	"cmp"
 	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"hash/maphash"
 	"iter"
@@ -178,6 +179,18 @@ func (m Metadata) compare(o Metadata) int {
 		}
 	}
 	return len(a) - len(b)
+}
+
+// MarshalJSON returns a list of pairs. That is a stored format: a replacement keeps instances in it until
+// the first start.
+func (m Metadata) MarshalJSON() ([]byte, error) { return json.Marshal(m.Pairs()) }
+
+// UnmarshalJSON is the inverse of [Metadata.MarshalJSON].
+func (m *Metadata) UnmarshalJSON(text []byte) error {
+	var pairs []Pair
+	err := json.Unmarshal(text, &pairs)
+	*m = NewMetadata(pairs...)
+	return err
 }
 
 // String implements [fmt.Stringer].

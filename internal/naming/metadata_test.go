@@ -2,6 +2,8 @@ package naming
 
 import (
 	"cmp"
+	"encoding/json"
+	"errors"
 	"maps"
 	"slices"
 	"strconv"
@@ -76,6 +78,16 @@ func TestMetadataIsShared(t *testing.T) {
 	long := Pair{"key", strings.Repeat("x", maxInterned)}
 	if first, second := NewMetadata(long), NewMetadata(long); first != second || shared(first, second) {
 		t.Error("long metadata is cached")
+	}
+}
+
+func TestMetadataKeepsItsStoredJSON(t *testing.T) {
+	for text, m := range map[string]Metadata{`null`: {}, `[{"Key":"a","Value":"1"}]`: NewMetadata(Pair{"a", "1"})} {
+		var read Metadata
+		written, err := json.Marshal(m)
+		if err = errors.Join(err, json.Unmarshal([]byte(text), &read)); err != nil || string(written) != text || read != m {
+			t.Errorf("%s: wrote %s, read %v: %v", text, written, read, err)
+		}
 	}
 }
 

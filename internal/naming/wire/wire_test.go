@@ -70,7 +70,7 @@ func query(clusters string) Query { return Query{Clusters: clusters, CacheMillis
 
 func TestInstance(t *testing.T) {
 	golden(t, "instance", AppendInstance(nil, key, instance("1.1.1.1", "DEFAULT", true), true))
-	in := instance("1.1.1.1", "c", false, 
+	in := instance("1.1.1.1", "c", false,
 		naming.Pair{Key: naming.MetaBeatInterval, Value: "3000"}, naming.Pair{Key: naming.MetaBeatTimeout, Value: "-6000"}, naming.Pair{Key: naming.MetaIDGenerator, Value: "snowflake"}, naming.Pair{Key: naming.MetaDeleteTimeout, Value: "99999999999999999999"},
 	)
 	in.Weight, in.Enabled, in.Ephemeral = 0.5, false, false

@@ -88,6 +88,10 @@ func filled(names []string, changed string) *naming.Instance {
 
 // fill sets v to a value that differs from that of the next seed.
 func fill(v reflect.Value, seed int) {
+	if m, ok := v.Addr().Interface().(*naming.Metadata); ok {
+		*m = naming.NewMetadata(naming.Pair{Key: fmt.Sprint("key", seed), Value: fmt.Sprint("value", seed)})
+		return
+	}
 	switch v.Kind() {
 	case reflect.Bool:
 		v.SetBool(seed%2 == 1)
