@@ -157,11 +157,23 @@ func (m Metadata) Merge(over Metadata) Metadata {
 
 // Without returns m without the keys of drop.
 func (m Metadata) Without(drop Metadata) Metadata {
-	keys := drop.Map()
-	return NewMetadata(slices.DeleteFunc(m.Pairs(), func(p Pair) bool {
-		_, dropped := keys[p.Key]
-		return dropped
-	})...)
+	var kept []Pair
+	rest := drop.packed // sorted like m, so one pass is enough
+	for key, value := range m.All() {
+		isDropped := false
+		for rest != "" {
+			next, afterKey := cutPacked(rest)
+			if next >= key {
+				isDropped = next == key
+				break
+			}
+			_, rest = cutPacked(afterKey)
+		}
+		if !isDropped {
+			kept = append(kept, Pair{key, value})
+		}
+	}
+	return NewMetadata(kept...)
 }
 
 // Equal reports whether both hold the same pairs.

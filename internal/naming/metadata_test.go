@@ -66,6 +66,18 @@ func TestMetadataAgainstMaps(t *testing.T) {
 	}
 }
 
+// A batch edit calls Without for each instance of a service, in its grain.
+func TestWithoutCopiesNoDroppedKeys(t *testing.T) {
+	many := map[string]string{}
+	for i := range 1000 {
+		many[strconv.Itoa(i)] = ""
+	}
+	drop, m := MetadataOf(many), NewMetadata(Pair{"999", "x"})
+	if n := testing.AllocsPerRun(10, func() { m.Without(drop) }); n > 0 {
+		t.Errorf("got %v allocations, want none", n)
+	}
+}
+
 // Equal metadata shares its memory, and never gets the content of other metadata.
 func TestMetadataIsShared(t *testing.T) {
 	shared := func(a, b Metadata) bool { return unsafe.StringData(a.packed) == unsafe.StringData(b.packed) }

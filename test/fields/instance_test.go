@@ -34,6 +34,12 @@ func TestInstanceFields(t *testing.T) {
 			return naming.NewPublication(in.Client, naming.Version{}, []*naming.Instance{in}).Instances[0]
 		}, "Ephemeral", "Precedence")
 	})
+	t.Run("forwarded registration", func(t *testing.T) {
+		fieldtest.Copies(t, func(in *naming.Instance) *naming.Instance {
+			cmd, _ := actorpb.FromCommand(1, key, naming.Register{Instance: in}, naming.Version{})
+			return cmd.Naming().(naming.Register).Instance
+		})
+	})
 	t.Run("forwarded command", func(t *testing.T) {
 		fieldtest.Copies(t, func(in *naming.Instance) *naming.Instance {
 			return actorpb.FromInstance(in).Naming()
