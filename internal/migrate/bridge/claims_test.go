@@ -4,9 +4,11 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"nactor/internal/backup"
 	"nactor/internal/backup/server"
+	"nactor/internal/migrate/bridge/merge"
 	"nactor/internal/naming"
 )
 
@@ -107,6 +109,29 @@ func TestRegistrationWithoutBridge(t *testing.T) {
 	}
 	r.register(1) // it is the application's now
 	r.wantPorts("")
+}
+
+func TestRemovalLastsWhileACopyMayBeListed(t *testing.T) {
+	for name, tt := range map[string]struct {
+		baseline entry
+		lasts    bool
+	}{
+		"the remote has followed":   {entry{}, false},
+		"a copy was just sent":      {entry{Base: merge.Base{Sent: merge.Fields{}}, sentAt: time.Now()}, true},
+		"that copy has not arrived": {entry{Base: merge.Base{Sent: merge.Fields{}}, sentAt: time.Now().Add(-maxWriteDelay)}, false},
+	} {
+		const part = "127.0.0.1:1"
+		c, removed := &comparer{cfg: Config{Documents: memoryDocuments{}}, settings: Settings{ID: "id"}}, time.Now()
+		_ = updateClaims(t.Context(), c.cfg.Documents, c.settings, claimedService, func(doc *claimsDocument, _ Settings) bool {
+			doc.Removed[importedName(claimedService, part)] = removed
+			return true
+		})
+		mergedWriter{&instanceWriter{comparer: c, key: claimedService, removed: removed}}.track(t.Context(), part, &tt.baseline)
+		doc, _, err := readClaims(c.cfg.Documents, c.settings, claimedService)
+		if lasts := doc.recentlyRemoved(importedName(claimedService, part)); err != nil || lasts != tt.lasts {
+			t.Errorf("%s: the removal lasts: %t (%v)", name, lasts, err)
+		}
+	}
 }
 
 func TestPruneCounts(t *testing.T) {

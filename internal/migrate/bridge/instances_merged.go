@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"net/textproto"
+	"time"
 
 	"nactor/internal/migrate/bridge/merge"
 	"nactor/internal/naming"
@@ -40,7 +41,7 @@ func (w mergedWriter) track(ctx context.Context, part string, e *entry) {
 	case w.removed.IsZero() || w.local != nil:
 	case w.remote != nil: // with this base, the merge sees a local deletion
 		e.Base = merge.Base{Fields: instanceFields(w.remote)}
-	case e.Sent == nil: // otherwise the remote may list it yet
+	case e.Sent == nil || time.Since(e.sentAt) >= maxWriteDelay: // otherwise the remote may list it yet
 		w.endRemoval(ctx, w.key, part, w.removed)
 	}
 }
