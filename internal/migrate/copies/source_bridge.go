@@ -115,7 +115,10 @@ func (s *bridgeSource) mirrored(t target) *naming.Instance {
 func (s *bridgeSource) registerOwn(ctx context.Context, r registry, key naming.Key, listed *naming.Instance) error {
 	own := s.bridge.Registered(key, listed)
 	if len(own) == 0 {
-		return nil
+		// The heartbeat would make an offline state the application's own, which its next registration ends.
+		online := withHeartbeats(listed)
+		online.Enabled = true
+		return s.keepEdits(ctx, target{key, listed.Addr()}, []*naming.Instance{online})
 	}
 	in := withHeartbeats(own[0])
 	in.ID, in.Cluster = listed.ID, listed.Cluster
