@@ -111,6 +111,29 @@ func TestBridgeStartOverwritesNoContent(t *testing.T) {
 	s.awaitConfig("same", "old")
 }
 
+// The simulated Nacos does not reveal that the application has registered as online.
+func TestTakeoverKeepsTheDrainOfAHeartbeatClient(t *testing.T) {
+	t.Parallel()
+	s, _ := newBridgeTest(t, "2.5.1")
+	s.registerRemote(1)
+	s.registerRemote(2)
+	drained := app(2)
+	drained.Enabled = false
+	s.remote.UpdateInstance(bridged, drained)
+	s.start("--take-over")
+	s.awaitStatus("2 only on the remote server")
+	s.remote.Stop()
+	proctest.Eventually(t, proctest.Timeout, "the heartbeats stay here", func() bool {
+		s.local.must("PUT", "/nacos/v1/ns/instance/beat", url.Values{"serviceName": {"s"}, "ip": {app(2).IP}, "port": {"80"}})
+		out, _ := nactor(t, "service", "show", "s", "--server", s.local.addr)
+		return strings.Contains(out, "OVERRIDE")
+	})
+	s.registerLocal(2) // as after a restart
+	if got, want := s.listLocal(), app(1).IP+":80"; got != want {
+		t.Errorf("listed are %q, want %q", got, want)
+	}
+}
+
 // An application registers on the remote, moves, and deregisters here before the bridge has seen the instance.
 // Later it starts on the remote again.
 func TestTakeoverCopiesNoDeregisteredInstance(t *testing.T) {
