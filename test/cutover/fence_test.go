@@ -17,6 +17,7 @@ import (
 	"nactor/internal/naming"
 	"nactor/internal/sys/wake"
 	"nactor/test/harness/javatest"
+	"nactor/test/harness/nacostest"
 	"nactor/test/harness/proctest"
 )
 
@@ -99,6 +100,24 @@ func testStalledMemberCallsTheSwitchOff(c *cluster) {
 	_, resume := c.holdJava(n, func(*http.Request) bool { return strings.HasSuffix(tableOf(n), "_f") })
 	fail("its Java node does not respond", c.launchAll("replace", "--yes")...)
 	resume()
+	check()
+}
+
+// A node that is cut off from raft lists other persistent instances than the rest. Here, the last node lists none.
+func testDisagreeingMemberCallsTheSwitchOff(c *cluster) {
+	check := c.unchanged(c.nodes...)
+	n := c.nodes[last]
+	empty := nacostest.NewCluster()
+	defer empty.Started(n.Addr, c.t.TempDir())()
+	c.java.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+		isCutOff := r.Host == n.Addr && r.FormValue("withInstances") == "true"
+		if isCutOff {
+			empty.ServeHTTP(w, r)
+		}
+		return isCutOff
+	})
+	fail("disagrees with the first Java node on the service", c.launchAll("replace", "--yes")...)
+	c.java.Intercept(nil)
 	check()
 }
 

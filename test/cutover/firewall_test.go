@@ -49,6 +49,7 @@ func TestFirewall(t *testing.T) {
 	onJava("writes up to the switch", 3, testWritesUpToTheSwitch)
 	onJava("Java is too slow behind the fence", 3, testSlowCopyCallsTheSwitchOff)
 	onJava("another Java stalls behind the fence", 3, testStalledMemberCallsTheSwitchOff)
+	onJava("another Java disagrees with the copy", 3, testDisagreeingMemberCallsTheSwitchOff)
 	onJava("a fence is flushed", 3, testFlushedFenceCallsTheSwitchOff)
 	onJava("the command dies behind its fence", 1, testFenceOutlivesNoCommand)
 

@@ -27,6 +27,7 @@ type replacement struct {
 	store      stagedStore
 	unstage    func() // nil until the binary is in the home
 	fence      fence
+	witness    witness
 	shortLived shortLived
 	breach     error     // why the fence did not hold until Java was killed
 	pausedAt   time.Time // when the fence was raised
@@ -135,7 +136,7 @@ func (r *replacement) findUnsupported(ctx context.Context) []compat.Finding {
 // prepare does the slow work. The home still starts Java afterwards.
 func (r *replacement) prepare(ctx context.Context) (string, error) {
 	unstage, err := machine.Stage(r.Home, r.Scripts)
-	r.unstage = unstage
+	r.unstage, r.witness.source = unstage, r.localSource()
 	if err != nil {
 		return "", err
 	}
@@ -172,11 +173,8 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 			p.Origin.At = p.Began
 			return r.peers.stageOnAll(ctx, &batch{Plan: p})
 		}
-		from := source{
-			java: r.java.SyncAPI(r.version), others: map[settings.Peer]*nacosclient.SyncAPI{}, fenced: r.fences(),
-			switches: r.readSwitches, registered: r.readRegistered,
-			settingsChanged: func() time.Time { return settingsChanged(r.Home) },
-		}
+		from := r.localSource()
+		from.others, from.registered = map[settings.Peer]*nacosclient.SyncAPI{}, r.readRegistered
 		for _, member := range r.peers.members[1:] {
 			client := r.clientOf(member)
 			defer client.Close()
@@ -184,6 +182,13 @@ func (r *replacement) copy(ctx context.Context) (string, error) {
 		}
 		return from.copy(ctx, p, r.peers.stageOnAll)
 	})
+}
+
+func (r *replacement) localSource() source {
+	return source{
+		java: r.java.SyncAPI(r.version), fenced: r.fences(), switches: r.readSwitches,
+		settingsChanged: func() time.Time { return settingsChanged(r.Home) },
+	}
 }
 
 func (r *replacement) readSwitches(ctx context.Context) (*naming.Switches, error) {
@@ -208,6 +213,11 @@ func (r *replacement) stageBatch(ctx context.Context, b *batch) error {
 	r.plan = b.Plan
 	if err := r.store.apply(ctx, b, r.peers.self); err != nil {
 		return err
+	}
+	if r.fences() && r.peers.self != coordinator {
+		if err := r.witness.observe(ctx, b); err != nil {
+			return err
+		}
 	}
 	return r.updateFence(ctx, b)
 }

@@ -61,7 +61,7 @@ func (s shortLived) keepAlive(ctx context.Context, java *nacosclient.SyncAPI) (s
 				round.Go(func() error {
 					known, err := java.Beat(ctx, i.key, i.in)
 					status, _ := errors.AsType[*nacosclient.StatusError](err)
-					i.rejected = err == nil && !known || status != nil && status.Status == http.StatusBadRequest
+					i.rejected = (err == nil && !known) || (status != nil && status.Status == http.StatusBadRequest)
 					return nil
 				})
 			}

@@ -248,7 +248,7 @@ func (r *rollback) catchUp(ctx context.Context) error {
 		if err := errors.Join(theirErr, ourErr); err != nil {
 			return err
 		}
-		if err := awaitSubset(ctx, theirs, ours, nil, withState); err != nil {
+		if err := awaitSubset(ctx, theirs, ours, nil); err != nil {
 			return fmt.Errorf("compare with the Java node %s: %w", r.peers.members[i], err)
 		}
 		return nil

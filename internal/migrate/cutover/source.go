@@ -36,6 +36,8 @@ const (
 	quickRead = time.Second
 	// maxReads ends the wait for a quick read on a server that is too large or too busy.
 	maxReads = 8
+	// readsBehindFence counts the two reads that the coordinator needs at least, and the read of each [witness].
+	readsBehindFence = 3
 )
 
 // source is the Java node that is copied, and those that it must not lag behind.
@@ -44,7 +46,7 @@ type source struct {
 	others   map[settings.Peer]*nacosclient.SyncAPI
 	fenced   bool // the copy ends behind a fence
 	switches func(context.Context) (*naming.Switches, error)
-	// registered reads the registrations of the services, as far as Java reveals them.
+	// registered reads the registrations of the services, as far as Java reveals them. It may be nil.
 	registered func(context.Context, []service) copies.Registered
 	// settingsChanged returns the latest time at which the settings of a service may have changed.
 	settingsChanged func() time.Time
@@ -53,11 +55,7 @@ type source struct {
 // copy stages batches until the last one is recent, and then ends the copy behind the fence.
 func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *batch) error) error {
 	p.Began = time.Now()
-	list, err := s.java.Lister(ctx)
-	if err != nil {
-		return fmt.Errorf("find the namespaces: %w", err)
-	}
-	r := &reader{source: s, list: list, plan: p, copied: map[naming.Key]copiedService{}}
+	r := &reader{source: s, plan: p}
 	for reads, isLast := 1, false; !isLast; reads++ {
 		b, _, err := r.next(ctx)
 		if err != nil {
@@ -67,7 +65,7 @@ func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *b
 		isQuick := b.Number > 0 && took < quickRead
 		isLast = isQuick || reads == maxReads
 		if isLast && s.fenced {
-			if 2*(listLag+took) > fenceLimit-fenceReserve { // clients would wait in vain
+			if 2*listLag+readsBehindFence*took > fenceLimit-fenceReserve { // clients would wait in vain
 				return fmt.Errorf("a read of Java's changes takes %.1f s, so %w", took.Seconds(), errFenceExpired)
 			}
 			b.Fence = raiseFence
@@ -119,7 +117,7 @@ func (s source) checkComplete(ctx context.Context, listed nacosclient.Lists, lis
 	for member, other := range s.others {
 		listOther, err := other.Lister(ctx)
 		if err == nil {
-			err = awaitSubset(ctx, listOther, list, listed, copies.AddressOf)
+			err = awaitSubset(ctx, listOther, list, listed)
 		}
 		if err != nil {
 			return fmt.Errorf("compare with the Java node %s: %w; wait until they agree, or restart the node that is wrong", member, err)
@@ -132,14 +130,14 @@ func (s source) checkComplete(ctx context.Context, listed nacosclient.Lists, lis
 const comparisons = 10
 
 // awaitSubset returns nil once each instance of theirs has been among ours, or gone. listed is our latest listing.
-func awaitSubset(ctx context.Context, theirs, ours lister, listed nacosclient.Lists, name instanceName) error {
+func awaitSubset(ctx context.Context, theirs, ours lister, listed nacosclient.Lists) error {
 	var missing []string
 	for round := range comparisons {
 		other, err := theirs(ctx)
 		if err != nil {
 			return err
 		}
-		have, want := instanceSet(listed, name), instanceSet(other, name)
+		have, want := instanceSet(listed), instanceSet(other)
 		if round == 0 {
 			missing = slices.Collect(maps.Keys(want))
 		}
@@ -156,18 +154,12 @@ func awaitSubset(ctx context.Context, theirs, ours lister, listed nacosclient.Li
 	return fmt.Errorf("it lists %d instances that this one lacks, such as %s", len(missing), slices.Min(missing))
 }
 
-// instanceName describes an instance, as far as two nodes must agree on it.
-type instanceName func(naming.Key, *naming.Instance) string
-
-func withState(key naming.Key, in *naming.Instance) string {
-	return fmt.Sprintf("%s with weight=%g and enabled=%t", copies.AddressOf(key, in), in.Weight, in.Enabled)
-}
-
-func instanceSet(lists nacosclient.Lists, name instanceName) map[string]bool {
+// instanceSet describes each instance, as far as two nodes must agree on it.
+func instanceSet(lists nacosclient.Lists) map[string]bool {
 	set := map[string]bool{}
 	for key, list := range lists {
 		for _, in := range list.Instances {
-			set[name(key, in)] = true
+			set[fmt.Sprintf("%s with weight=%g and enabled=%t", copies.AddressOf(key, in), in.Weight, in.Enabled)] = true
 		}
 	}
 	return set

@@ -38,7 +38,7 @@ type copiedService struct {
 // reader turns the changes of a source into batches.
 type reader struct {
 	source
-	list lister
+	list lister // nil before the first batch
 	plan plan
 
 	batches       int // since the last one that had everything
@@ -51,6 +51,12 @@ type reader struct {
 // next reads the next batch. wasWritten says that more has changed than the health of instances.
 func (r *reader) next(ctx context.Context) (b *batch, wasWritten bool, err error) {
 	isFirst := r.batches == 0
+	if isFirst {
+		r.copied = map[naming.Key]copiedService{}
+		if r.list, err = r.java.Lister(ctx); err != nil {
+			return nil, false, fmt.Errorf("find the namespaces: %w", err)
+		}
+	}
 	r.plan.Origin.At = time.Now()
 	b = &batch{Plan: r.plan}
 	current, err := r.switches(ctx)
@@ -67,12 +73,12 @@ func (r *reader) next(ctx context.Context) (b *batch, wasWritten bool, err error
 	if err != nil {
 		return nil, false, err
 	}
-	if isFirst {
+	if isFirst && r.registered != nil {
 		r.registrations = r.registered(ctx, b.Services)
 	}
 	// The stores of all machines are equal only if they get their switches when they are created.
 	switches := backup.SwitchesOf(current)
-	if isFirst || !slices.EqualFunc(switches, r.lastSwitches, func(a, b *backup.Switch) bool { return *a == *b }) {
+	if isFirst || !sameSwitches(switches, r.lastSwitches) {
 		r.batches, r.lastSwitches = 0, switches
 		b.Switches, b.Registered, b.Services = switches, r.registrations, nil
 		for _, s := range r.copied {
@@ -83,6 +89,10 @@ func (r *reader) next(ctx context.Context) (b *batch, wasWritten bool, err error
 	b.Number = r.batches
 	r.batches++
 	return b, wasWritten, nil
+}
+
+func sameSwitches(a, b []*backup.Switch) bool {
+	return slices.EqualFunc(a, b, func(a, b *backup.Switch) bool { return *a == *b })
 }
 
 // suspects returns the services that may have changed. A listing lacks most settings, so a change of any

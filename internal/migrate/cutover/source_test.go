@@ -28,10 +28,10 @@ func TestSourceMustNotLackInstancesForLong(t *testing.T) {
 				return nacosclient.Lists{{Name: "orders"}: {Instances: []*naming.Instance{{IP: "127.0.0.1"}}}}, nil
 			}
 		}
-		if err := awaitSubset(t.Context(), listsAfter(0), listsAfter(3*time.Second), nil, copies.AddressOf); err != nil {
+		if err := awaitSubset(t.Context(), listsAfter(0), listsAfter(3*time.Second), nil); err != nil {
 			t.Errorf("an instance in transit: %v", err)
 		}
-		if awaitSubset(t.Context(), listsAfter(0), listsAfter(time.Hour), nil, copies.AddressOf) == nil {
+		if awaitSubset(t.Context(), listsAfter(0), listsAfter(time.Hour), nil) == nil {
 			t.Error("a missing instance was accepted")
 		}
 	})

@@ -1,0 +1,82 @@
+package cutover
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"nactor/internal/backup"
+	"nactor/internal/migrate/reconcile"
+	"nactor/internal/naming"
+)
+
+// witness compares the copy with another Java node. A node that is cut off from raft keeps responding,
+// but lacks the writes that the other nodes acknowledge, and no API reveals that.
+type witness struct {
+	reader
+	staged   map[naming.Key]service
+	switches []*backup.Switch
+}
+
+// observe notes a batch, and returns an error if the last batch leaves the copy different from the node.
+// It also reads the node before the fence, so that the read behind the fence is quick.
+func (w *witness) observe(ctx context.Context, b *batch) error {
+	if b.Number == 0 {
+		w.staged, w.switches = map[naming.Key]service{}, b.Switches
+	}
+	for _, s := range b.Services {
+		w.staged[s.Key] = s
+	}
+	switch b.Fence {
+	case raiseFence, probeJava:
+		return nil
+	case checkFence:
+		return w.confirm(ctx)
+	}
+	return w.read(ctx)
+}
+
+func (w *witness) read(ctx context.Context) error {
+	if _, _, err := w.next(ctx); err != nil {
+		return fmt.Errorf("read its Java node: %w", err)
+	}
+	return nil
+}
+
+func (w *witness) confirm(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	if err := w.read(ctx); err != nil {
+		return err
+	}
+	if what := w.difference(); what != "" {
+		return fmt.Errorf("its Java node disagrees with the first Java node on %s, so the copy may lack writes: "+
+			"check that the nodes reach each other's raft port, or restart the node that is wrong", what)
+	}
+	return nil
+}
+
+func (w *witness) difference() string {
+	if !sameSwitches(w.switches, w.lastSwitches) {
+		return "the switches"
+	}
+	for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(w.staged)), maps.Keys(w.copied)) {
+		a, b := w.staged[key], w.copied[key].service
+		if reconcile.Diff(a.agreedWith(b), b.agreedWith(a), reconcile.Health|reconcile.Kind|reconcile.ClusterMetadata) != 0 {
+			return "the service " + key.String()
+		}
+	}
+	return ""
+}
+
+// agreedWith returns the part of a service on which two nodes must agree. That excludes the ephemeral instances
+// that the other node lacks, because each node times them out on its own, and their clients register them again.
+func (s service) agreedWith(other service) *naming.View {
+	listed := map[naming.Addr]bool{}
+	for _, in := range other.Instances {
+		listed[in.Addr()] = true
+	}
+	isTransient := func(in *naming.Instance) bool { return in.Ephemeral && !listed[in.Addr()] }
+	return &naming.View{Meta: s.Meta, Instances: slices.DeleteFunc(slices.Clone(s.Instances), isTransient)}
+}

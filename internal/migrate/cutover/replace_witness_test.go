@@ -1,0 +1,47 @@
+package cutover
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// The copied node is cut off from raft, so only the witness gets a write.
+func TestWitnessFindsWritesThatTheCopyLacks(t *testing.T) {
+	const db, web = "serviceName=db&ephemeral=false&ip=127.0.0.1", "serviceName=web&ip=127.0.0.1"
+	for write, want := range map[string]string{
+		"POST /instance " + db + "&port=2":                                   "@@db",
+		"DELETE /instance " + db + "&port=1":                                 "@@db",
+		"POST /instance serviceName=new&ephemeral=false&ip=127.0.0.1&port=1": "@@new",
+		"PUT /instance " + web + "&port=1&enabled=false":                     "@@web",
+		"PUT /service serviceName=web&protectThreshold=0.5":                  "@@web",
+		"PUT /operator/switches entry=check&value=false":                     "the switches",
+		"POST /instance " + web + "&port=2":                                  "",
+		"DELETE /instance " + web + "&port=1":                                "",
+	} {
+		for _, isLate := range []bool{false, true} {
+			synctest.Test(t, func(t *testing.T) {
+				sourceOf := func(java *simulated) source {
+					return source{java: java.api, fenced: true, switches: java.api.Switches, settingsChanged: time.Now}
+				}
+				both := []string{"POST /instance " + db + "&port=1", "POST /instance " + web + "&port=1"}
+				copied, other := simulate(t, both...), simulate(t, both...)
+				if !isLate {
+					other.send(write)
+				}
+				w := witness{source: sourceOf(other)}
+				err := sourceOf(copied).copy(t.Context(), plan{}, func(ctx context.Context, b *batch) error {
+					if isLate && b.Fence == raiseFence {
+						other.send(write)
+					}
+					return w.observe(ctx, b)
+				})
+				if isRefused := err != nil; isRefused != (want != "") || (isRefused && !strings.Contains(err.Error(), want)) {
+					t.Errorf("%s, late=%t: got %v, want a difference in %q", write, isLate, err, want)
+				}
+			})
+		}
+	}
+}
