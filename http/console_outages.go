@@ -70,7 +70,7 @@ func (s *Server) viewOrLost(key naming.Key, lost outages) *naming.View {
 // countUnlisted counts the services in lost that [naming.Reader.ServicePage] omits from a namespace.
 func (s *Server) countUnlisted(namespace string, lost outages, nonEmpty bool) (n int) {
 	for k := range lost {
-		if v := s.cfg.Reader.View(k); k.Namespace == namespace && (v == nil || nonEmpty && len(v.Instances) == 0) {
+		if v := s.cfg.Reader.View(k); k.Namespace == namespace && (v == nil || (nonEmpty && len(v.Instances) == 0)) {
 			n++
 		}
 	}

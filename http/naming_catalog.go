@@ -146,7 +146,7 @@ func (r *request) catalogPage(no, size int, details bool, lost outages) (page []
 			return true
 		}
 		v := r.s.viewOrLost(k, lost)
-		if v == nil || nonEmpty && len(v.Instances) == 0 && lost[k] == nil {
+		if v == nil || (nonEmpty && len(v.Instances) == 0 && lost[k] == nil) {
 			return false
 		}
 		hasAddr := instanceAddr == "" || hasInstance(v, instanceAddr)

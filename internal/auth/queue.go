@@ -95,7 +95,7 @@ func (b Batch) Apply(t Tables, apply func(Tables, Change) (Tables, error)) (Tabl
 	for _, c := range b {
 		// After a pause of the process, the timer of ctx may not have fired yet.
 		deadline, limited := c.ctx.Deadline()
-		if c.ctx.Err() != nil || limited && time.Now().After(deadline) {
+		if c.ctx.Err() != nil || (limited && time.Now().After(deadline)) {
 			c.rejection = errdefs.Unavailable("the change could not be written in time; nothing was changed, try again")
 			continue
 		}

@@ -118,7 +118,7 @@ func (s *Service) SearchPage(q configs.Search, order Order, no, size int) (page 
 	defer s.mu.RUnlock()
 	candidates, indexed := s.index.narrow(q)
 	total = candidates.end - candidates.begin
-	if !indexed || order.By != ByDataID && total < s.counts[q.Namespace] {
+	if !indexed || (order.By != ByDataID && total < s.counts[q.Namespace]) {
 		found := slices.Collect(candidates.matching(q))
 		order.Sort(found)
 		return naming.PageOf(slices.Values(found), no, size)
