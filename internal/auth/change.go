@@ -53,7 +53,7 @@ type CreateUser struct {
 }
 
 func (c CreateUser) apply(t *Tables) error {
-	if err := checkName("username", c.Name, maxUserName); err != nil {
+	if err := CheckUserName(c.Name); err != nil {
 		return err
 	}
 	if t.user(c.Name) >= 0 {
@@ -83,7 +83,7 @@ func (c FirstAdmin) apply(t *Tables) error {
 type MakeAdmin struct{ User }
 
 func (c MakeAdmin) apply(t *Tables) error {
-	if err := checkName("username", c.Name, maxUserName); err != nil {
+	if err := CheckUserName(c.Name); err != nil {
 		return err
 	}
 	if i := t.user(c.Name); i >= 0 {
@@ -225,8 +225,8 @@ const (
 	maxResource = 255
 )
 
-// ValidUserName reports whether a user may have this name.
-func ValidUserName(name string) bool { return checkName("username", name, maxUserName) == nil }
+// CheckUserName returns an error unless a user may have this name.
+func CheckUserName(name string) error { return checkName("username", name, maxUserName) }
 
 func checkName(field, name string, maxLen int) error {
 	if name == "" || utf8.RuneCountInString(name) > maxLen {

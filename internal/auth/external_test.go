@@ -26,7 +26,7 @@ func TestSyncExternalUser(t *testing.T) {
 				roles = append(roles, r.Name)
 			}
 		}
-		if fmt.Sprint(roles) != want || !IsOIDCName(user.Name) || !ValidUserName(user.Name) || user.Name == NewBearer(id).Name {
+		if fmt.Sprint(roles) != want || !IsOIDCName(user.Name) || CheckUserName(user.Name) != nil || user.Name == NewBearer(id).Name {
 			t.Errorf("%+v is %q with the roles %v, want %s", id, user.Name, roles, want)
 		}
 		return user.Name

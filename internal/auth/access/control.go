@@ -338,6 +338,11 @@ func (c *Control) NewUser(name, password string, admin bool) (auth.User, error) 
 	if err := auth.CheckPassword(name, password, admin); err != nil {
 		return auth.User{}, err
 	}
+	if _, exists := c.Accounts().User(name); !exists { // Java nodes may have stored any name
+		if err := auth.CheckUserName(name); err != nil {
+			return auth.User{}, err
+		}
+	}
 	hash, err := hash(password, c.cfg.BcryptCost)
 	return auth.User{Name: name, Hash: hash, Since: c.cfg.Now().Unix()}, err
 }

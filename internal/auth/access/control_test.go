@@ -16,6 +16,7 @@ import (
 
 	"nactor/internal/auth"
 	"nactor/internal/auth/authtest"
+	"nactor/internal/errdefs"
 )
 
 var clientAddr = netip.MustParseAddr("10.0.0.1")
@@ -316,6 +317,19 @@ func TestLoginWaitsForReplication(t *testing.T) {
 	r.change(t, auth.CreateUser{User: late})
 	if err := <-result; err != nil {
 		t.Error(err)
+	}
+}
+
+// A request with an invalid name must wait neither for the hash nor for the store. Java nodes may have
+// stored such a name, and that user can still get a new password.
+func TestNewUserChecksTheName(t *testing.T) {
+	r, stored := start(t), strings.Repeat("n", 51)
+	r.change(t, auth.ReplaceAll{Tables: auth.Tables{Users: []auth.User{{Name: stored}}, Roles: []auth.Role{{Name: auth.AdminRole, User: stored}}}})
+	if _, err := r.NewUser("a\nb", "a password", false); errdefs.KindOf(err) != errdefs.KindInvalid {
+		t.Errorf("a new name with a line break: %v", err)
+	}
+	if _, err := r.NewUser(stored, "a password", false); err != nil {
+		t.Errorf("a stored name: %v", err)
 	}
 }
 

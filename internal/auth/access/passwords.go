@@ -186,7 +186,7 @@ func (p *passwordChecker) verify(user auth.User, cred Credentials, skipStored bo
 		}
 	}
 	name, err := "", error(auth.ErrUnknownUser)
-	if p.directory != nil && cred.Password != "" && auth.ValidUserName(directoryPrefix+cred.User) {
+	if p.directory != nil && cred.Password != "" && auth.CheckUserName(directoryPrefix+cred.User) == nil {
 		name, err = p.directory.Authenticate(cred.User, cred.Password)
 	}
 	if err == nil {
