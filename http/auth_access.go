@@ -213,9 +213,9 @@ func (r *request) canRead(k naming.Key) bool {
 // canReadAll reports whether the caller may read every service.
 func (r *request) canReadAll() bool { return !r.authRequired() || r.caller.Admin() }
 
-// canReadGroup reports whether the caller may read every service of a group, or of all groups for
-// "*". In a permission * is a wildcard, so only a caller who may read all of them matches the
-// literal name "*".
+// canReadGroup reports whether the caller may read every service of a group. "*" stands for all
+// namespaces or all groups. In a permission * is a wildcard, so only a caller who may read all of them
+// matches the literal name "*".
 func (r *request) canReadGroup(namespace, group string) bool {
 	return r.canRead(naming.Key{Namespace: namespace, Group: group, Name: "*"})
 }

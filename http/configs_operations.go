@@ -281,7 +281,7 @@ func (r *request) configPage(blur bool, alsoTypes []string, order center.Order, 
 	if !r.emulates142() {
 		types = configs.SplitList(string(r.raw("types")))
 	}
-	readsAll := r.allowsConfig(auth.Read, keyPattern(q.Namespace, "", "")[0])
+	readsAll := r.allowsConfig(auth.Read, keyPattern(q.Namespace, q.Group, "")[0])
 	if readsAll && len(types)+len(alsoTypes) == 0 && text == "" {
 		page, total = r.s.cfg.Configs.SearchPage(q, order, no, size)
 		return page, total, nil

@@ -39,7 +39,7 @@ func (r *request) showClients() error {
 	if r.err != nil {
 		return r.err
 	}
-	if !offlineOnly && !r.readsAll() {
+	if !offlineOnly && !r.canReadGroup("*", "*") {
 		if err := r.reserveAllClients(len(r.s.members())); err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ func (r *request) showClients() error {
 // clientHosts returns the addresses of the clients that the caller may see, sorted. The caller must not
 // modify the result.
 func (r *request) clientHosts(ctx context.Context, offlineOnly bool) (hosts []string, coverage naming.Coverage) {
-	if !offlineOnly && r.readsAll() {
+	if !offlineOnly && r.canReadGroup("*", "*") {
 		return r.s.cfg.Audience.Hosts(ctx)
 	}
 	services := r.s.cfg.Reader.Services("")

@@ -190,9 +190,10 @@ func (r *request) listNamespaceUsage() error {
 
 // serviceCount returns the number of services in a namespace that the caller may read.
 func (r *request) serviceCount(namespace string) (count int) {
-	if r.canReadGroup(namespace, "*") {
+	switch {
+	case r.canReadGroup(namespace, "*"):
 		_, count = r.s.cfg.Reader.ServicePage(namespace, "", false, 1, 1)
-	} else {
+	case r.caller.CanList(resource(naming.Key{Namespace: namespace, Group: "*", Name: "*"})):
 		_, count = naming.PageOf(r.readable(r.s.cfg.Reader.Services(namespace)), 1, 1)
 	}
 	return count
