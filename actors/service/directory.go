@@ -67,7 +67,7 @@ type directory struct {
 type shard struct {
 	sync.RWMutex
 	entries   map[naming.Key]*entry
-	sorted    func() []*entry // see [shard.byIdentity]; nil if outdated
+	first     []*entry // by identity; [shard.head] fills it on demand, and a change cuts it at its key
 	reminders *reminders
 }
 
@@ -93,7 +93,7 @@ func (d *directory) add(key naming.Key) *entry {
 			sh.entries = map[naming.Key]*entry{}
 		}
 		e = &entry{key: key, partition: int32(p)}
-		sh.entries[key], sh.sorted = e, nil
+		sh.entries[key], sh.first = e, sh.first[:sh.rank(key)]
 		d.count.Add(1)
 	}
 	return e
@@ -106,7 +106,7 @@ func (d *directory) drop(e *entry) {
 	defer sh.Unlock()
 	if sh.entries[e.key] == e {
 		delete(sh.entries, e.key)
-		sh.sorted = nil
+		sh.first = sh.first[:sh.rank(e.key)]
 		d.count.Add(-1)
 	}
 }

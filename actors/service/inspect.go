@@ -1,11 +1,10 @@
 package service
 
 import (
+	"bytes"
 	"context"
-	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"nactor/internal/errdefs"
@@ -121,43 +120,45 @@ func (h *Host) Inspect(ctx context.Context, key naming.Key) (*Info, error) {
 	}
 }
 
-// byIdentity returns the entries, sorted. They are sorted outside the lock, and only after a change.
-func (sh *shard) byIdentity() []*entry {
+// head returns the first n entries by identity, and the number of all. It visits all entries only if
+// fewer than n of the first are known.
+func (sh *shard) head(n int) (first []*entry, total int) {
 	sh.Lock()
-	if sh.sorted == nil {
-		list := slices.Collect(maps.Values(sh.entries))
-		sh.sorted = sync.OnceValue(func() []*entry { return sortByIdentity(list) })
+	defer sh.Unlock()
+	if n = min(n, len(sh.entries)); n > len(sh.first) {
+		sh.first = make([]*entry, 0, n) // earlier callers may still read the old array
+		for key, e := range sh.entries {
+			if len(sh.first) < n || compareIdentity(sh.first[n-1], key) > 0 {
+				sh.first = slices.Insert(sh.first[:min(len(sh.first), n-1)], sh.rank(key), e)
+			}
+		}
 	}
-	sorted := sh.sorted
-	sh.Unlock()
-	return sorted()
+	return sh.first[:n], len(sh.entries)
 }
 
-// sortByIdentity sorts entries by the strings of their keys, which sort unlike the keys themselves. It
-// builds each string only once.
-func sortByIdentity(list []*entry) []*entry {
-	type identified struct {
-		identity string
-		entry    *entry
+// rank returns how many of the first entries come before a key. sh is locked.
+func (sh *shard) rank(key naming.Key) int {
+	i, _ := slices.BinarySearchFunc(sh.first, key, compareIdentity)
+	return i
+}
+
+// compareIdentity compares the strings of two keys, which sort unlike the keys themselves. It builds
+// them on the stack.
+func compareIdentity(e *entry, key naming.Key) int {
+	var a, b [256]byte
+	identity := func(buf []byte, k naming.Key) []byte {
+		return k.AppendGrouped(append(append(buf, k.Namespace...), "@@"...))
 	}
-	all := make([]identified, len(list))
-	for i, e := range list {
-		all[i] = identified{e.key.String(), e}
-	}
-	slices.SortFunc(all, func(a, b identified) int { return strings.Compare(a.identity, b.identity) })
-	for i := range all {
-		list[i] = all[i].entry
-	}
-	return list
+	return bytes.Compare(identity(a[:0], e.key), identity(b[:0], key))
 }
 
 // Head returns some of this node's services, which include the first n by identity, and the number of all.
 func (h *Host) Head(n int) (out []Activation, total int) {
 	now := h.cfg.Clock.Now()
 	for i := range h.directory.shards {
-		entries := h.directory.shards[i].byIdentity()
-		total += len(entries)
-		for _, e := range entries[:min(n, len(entries))] {
+		first, count := h.directory.shards[i].head(n)
+		total += count
+		for _, e := range first {
 			e.mu.Lock()
 			out = append(out, e.row(now))
 			e.mu.Unlock()
