@@ -33,13 +33,13 @@ func (r *request) backupServer() *server.Server {
 // end.
 func (r *request) listContents() error {
 	kind, after := backup.Kind(r.springString("kind")), r.stringOr("after", "")
-	stale := r.springBool("stale", false)
+	listing, stale := r.stringOr("listing", ""), r.springBool("stale", false)
 	if r.err != nil {
 		return r.err
 	}
 	r.note(audit.New("backup.read").With("kind", string(kind)).WithOptional("after", after).WithFlag("stale", stale))
 	from := r.backupServer()
-	from.InRollout = r.s.cfg.Rollouts.OwnsBeta
+	from.Listing, from.InRollout = listing, r.s.cfg.Rollouts.OwnsBeta
 	if err := r.checkConfigsReady(); err != nil {
 		if age := r.age(); !stale || !age.LastResort || age.LastChange.IsZero() { // an empty backup could replace a good one
 			return err

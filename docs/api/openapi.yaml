@@ -4613,6 +4613,10 @@ paths:
         in: query
         description: Returns objects after this id.
         schema: {type: string}
+      - name: listing
+        in: query
+        description: A random id, the same for all pages of one listing and new for each listing. It makes a long listing faster, because the node then keeps the sorted ids between pages.
+        schema: {type: string}
       - name: stale
         in: query
         description: Lets a node that is not ready return what it has, which may lack changes, if it has no leader and knows no node that serves with one. Otherwise, or without data, it responds with 503.

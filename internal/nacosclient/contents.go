@@ -2,6 +2,7 @@ package nacosclient
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -24,7 +25,7 @@ const contentsPath = "/v1/core/ops/contents"
 func (c *Client) Contents(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	return func(yield func(*backup.Object, error) bool) {
 		read := c.fromNactor
-		if _, err := c.page(ctx, backup.Switches, ""); NoSuchAPI(err) {
+		if _, err := c.page(ctx, backup.Switches, "", ""); NoSuchAPI(err) {
 			api, err := c.detectAPI(ctx)
 			if err != nil {
 				yield(nil, err)
@@ -60,10 +61,13 @@ func (c *Client) detectAPI(ctx context.Context) (dialect, error) {
 	return nacos3{c}, err
 }
 
-// page returns the next page of objects of a kind after an ID.
-func (c *Client) page(ctx context.Context, kind backup.Kind, after string) ([]*backup.Object, error) {
+// page returns the next page of objects of a kind after an ID. The listing ID is optional.
+func (c *Client) page(ctx context.Context, kind backup.Kind, listing, after string) ([]*backup.Object, error) {
 	var page struct{ Data []*backup.Object }
 	query := url.Values{"kind": {string(kind)}, "after": {after}}
+	if listing != "" {
+		query.Set("listing", listing)
+	}
 	if c.options.Stale {
 		query.Set("stale", "true")
 	}
@@ -82,7 +86,8 @@ func (c *Client) Age(ctx context.Context) (backup.Age, error) {
 }
 
 func (c *Client) fromNactor(ctx context.Context, kind backup.Kind) iter.Seq2[*backup.Object, error] {
-	return backup.Pages(func(after string) ([]*backup.Object, error) { return c.page(ctx, kind, after) })
+	listing := rand.Text()
+	return backup.Pages(func(after string) ([]*backup.Object, error) { return c.page(ctx, kind, listing, after) })
 }
 
 // PutOptions control how [Client.Put] treats existing objects.

@@ -45,6 +45,28 @@ func TestContentsOfNacos(t *testing.T) {
 	}
 }
 
+// The pages of a listing share an ID, which the next listing does not reuse.
+func TestListingID(t *testing.T) {
+	ids := make(chan string, 4)
+	c := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		var page []*backup.Object
+		if r.FormValue("kind") == string(backup.Configs) {
+			ids <- r.FormValue("listing")
+			if r.FormValue("after") == "" {
+				page = append(page, &backup.Object{Config: &backup.Config{Group: "G", DataID: "a"}})
+			}
+		}
+		if err := json.NewEncoder(w).Encode(map[string]any{"data": page}); err != nil {
+			t.Error(err)
+		}
+	})
+	contentsOf(t, c, backup.Configs)
+	contentsOf(t, c, backup.Configs)
+	if got := []string{<-ids, <-ids, <-ids, <-ids}; got[0] != got[1] || got[1] == got[2] || got[2] != got[3] {
+		t.Errorf("two listings of two pages sent the IDs %q", got)
+	}
+}
+
 var update = flag.Bool("update", false, "rewrite the golden files")
 
 // The recorded responses of Nacos 2.5 and 3.0 decode to the golden files, which also list what

@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 	"strings"
@@ -13,7 +12,8 @@ import (
 
 // A listing is in the order of the IDs, which no store has. Sorting all keys for each page would make a
 // backup quadratic. So a page leaves the remaining keys for the next, which finds them by its last ID.
-// Without them, as on another node, it sorts again.
+// Without them, as on another node, it sorts again. Only the same listing may use them, because they lack
+// the objects that were created before a later listing began.
 
 const (
 	maxCursors = 4
@@ -22,14 +22,14 @@ const (
 
 // Cursors holds the remaining keys of the running listings. The zero value is ready to use.
 type Cursors struct {
-	mu    sync.Mutex
-	begun uint64 // counts the listings
-	open  map[position]cursor
+	mu   sync.Mutex
+	open map[position]cursor
 }
 
 type position struct {
-	kind  backup.Kind
-	after string
+	listing string
+	kind    backup.Kind
+	after   string
 }
 
 type cursor struct {
@@ -40,13 +40,11 @@ type cursor struct {
 // resume returns the keys that the previous page has left, or else those from load. A page that is not
 // the last calls save with its objects, and with the index of the first key that it has not finished.
 func resume[Key any](c *Cursors, at position, load func() ([]Key, error)) (keys []Key, save func([]*backup.Object, int), err error) {
-	c = cmp.Or(c, &Cursors{})
-	c.mu.Lock()
-	if at.after == "" { // a listing must never get keys from before it began
-		c.begun++
-		c.dropAll()
+	if at.listing == "" {
+		keys, err = load()
+		return keys, func([]*backup.Object, int) {}, err
 	}
-	begun := c.begun
+	c.mu.Lock()
 	keys, found := c.open[at].keys.([]Key)
 	c.drop(at)
 	c.mu.Unlock()
@@ -54,16 +52,19 @@ func resume[Key any](c *Cursors, at position, load func() ([]Key, error)) (keys 
 		keys, err = load()
 	}
 	return keys, func(page []*backup.Object, next int) {
-		c.save(position{at.kind, page[len(page)-1].ID()}, keys[next:], begun)
+		c.save(position{at.listing, at.kind, page[len(page)-1].ID()}, keys[next:])
 	}, err
 }
 
-func (c *Cursors) save(at position, keys any, begun uint64) {
+func (c *Cursors) save(at position, keys any) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.drop(at)
-	if begun != c.begun || len(c.open) == maxCursors {
-		return
+	if len(c.open) == maxCursors { // listings that went on at other nodes must not keep this listing out
+		for victim := range c.open {
+			c.drop(victim)
+			break
+		}
 	}
 	if c.open == nil {
 		c.open = map[position]cursor{}
@@ -79,12 +80,6 @@ func (c *Cursors) drop(at position) {
 	if old, found := c.open[at]; found {
 		old.expiry.Stop()
 		delete(c.open, at)
-	}
-}
-
-func (c *Cursors) dropAll() {
-	for at := range c.open {
-		c.drop(at)
 	}
 }
 

@@ -25,7 +25,7 @@ func objectID(p *configs.HistoryEntry) string {
 }
 
 func (s *Server) listHistory(after string) (out []*backup.Object, err error) {
-	keys, save, err := resume(s.Cursors, position{backup.Histories, after}, func() ([]configs.Key, error) {
+	keys, save, err := resume(s.Cursors, position{s.Listing, backup.Histories, after}, func() ([]configs.Key, error) {
 		all, err := s.Configs.HistoryKeys(configs.FullHistory)
 		lastID := func(k configs.Key) string { return backup.HistoryID(k, math.MaxInt64) }
 		return sortedAfter(slices.Values(all), lastID, after), err

@@ -29,7 +29,9 @@ type Server struct {
 	// InRollout, if set, reports whether a config's beta release belongs to a rollout. Such a release is
 	// not listed: restored, it would serve content that nothing watches, or that was rolled back.
 	InRollout func(configs.Key) bool
-	// Cursors makes the later pages of a listing cheap. It may be nil.
+	// Listing is an ID that all pages of one listing share, and that no other listing has. If it is set,
+	// Cursors must be set too, and makes the later pages cheap.
+	Listing string
 	Cursors *Cursors
 }
 
@@ -103,7 +105,7 @@ func (s *Server) List(kind backup.Kind, after string) ([]*backup.Object, error) 
 // Contents yields all objects of a kind.
 func (s *Server) Contents(kind backup.Kind) iter.Seq2[*backup.Object, error] {
 	own := *s
-	own.Cursors = &Cursors{}
+	own.Listing, own.Cursors = "local", &Cursors{}
 	return backup.Pages(func(after string) ([]*backup.Object, error) { return own.List(kind, after) })
 }
 
@@ -124,7 +126,7 @@ func (s *Server) Config(name configs.Name) (*backup.Object, error) {
 }
 
 func (s *Server) listConfigs(after string) (out []*backup.Object, err error) {
-	names, save, _ := resume(s.Cursors, position{backup.Configs, after}, func() ([]configs.Name, error) {
+	names, save, _ := resume(s.Cursors, position{s.Listing, backup.Configs, after}, func() ([]configs.Name, error) {
 		return sortedAfter(slices.Values(s.Configs.Names()), backup.ConfigID, after), nil
 	})
 	bytes := 0
@@ -147,7 +149,7 @@ func (s *Server) listConfigs(after string) (out []*backup.Object, err error) {
 }
 
 func (s *Server) listServices(after string) (out []*backup.Object) {
-	keys, save, _ := resume(s.Cursors, position{backup.Services, after}, func() ([]naming.Key, error) {
+	keys, save, _ := resume(s.Cursors, position{s.Listing, backup.Services, after}, func() ([]naming.Key, error) {
 		return sortedAfter(s.Reader.Services(""), naming.Key.String, after), nil
 	})
 	instances := 0

@@ -45,8 +45,8 @@ func (s *countingStore) HistoryKeys(scope configs.HistoryScope) ([]configs.Key, 
 	return s.Store.HistoryKeys(scope)
 }
 
-// A listing reads the keys once, gets the same pages without its cursor, and never uses the keys of an
-// earlier listing.
+// A listing reads the keys once, however many listings were abandoned before it. It gets the same pages
+// without its cursor, and never uses the keys of an earlier listing, whichever node served its first page.
 func TestCursors(t *testing.T) {
 	store := &countingStore{Store: &configstest.Memory{}}
 	service, err := center.New(center.Config{Store: store})
@@ -62,8 +62,13 @@ func TestCursors(t *testing.T) {
 	for _, dataID := range []string{"a", "b", "c", "d", "e"} {
 		publish(dataID)
 	}
-	list := func(s *Server, kind backup.Kind) (ids []string) {
-		for o, err := range backup.Pages(func(after string) ([]*backup.Object, error) { return s.List(kind, after) }) {
+	list := func(kind backup.Kind, first, rest *Server) (ids []string) {
+		for o, err := range backup.Pages(func(after string) ([]*backup.Object, error) {
+			if after == "" {
+				return first.List(kind, after)
+			}
+			return rest.List(kind, after)
+		}) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -71,16 +76,28 @@ func TestCursors(t *testing.T) {
 		}
 		return ids
 	}
-	s := &Server{Configs: service, Cursors: &Cursors{}}
-	for i, kind := range []backup.Kind{backup.Configs, backup.Histories} {
-		if _, err := s.List(kind, ""); err != nil { // abandoned
+	cursors, other := &Cursors{}, &Server{Configs: service}
+	node := func(listing string) *Server { return &Server{Configs: service, Cursors: cursors, Listing: listing} }
+	abandon := func(kind backup.Kind, listing string) {
+		if _, err := node(listing).List(kind, ""); err != nil {
 			t.Fatal(err)
 		}
-		publish(fmt.Sprint("f", i))
-		want := list(&Server{Configs: service}, kind)
+	}
+	for _, kind := range []backup.Kind{backup.Configs, backup.Histories} {
+		for earlier, later := range map[string]string{"earlier": "later", "": ""} {
+			abandon(kind, earlier)
+			publish(fmt.Sprint("c", kind, later)) // on the second page or later, but not last
+			if got, want := list(kind, other, node(later)), list(kind, other, other); !slices.Equal(got, want) {
+				t.Errorf("%s, listing %q: got %v, want %v", kind, later, got, want)
+			}
+		}
+		for i := range maxCursors {
+			abandon(kind, fmt.Sprint(i))
+		}
+		want := list(kind, other, other)
 		store.listings = 0
 		// The empty page at the end reads the keys again.
-		if got := list(s, kind); len(got) != 6+i || !slices.Equal(got, want) || store.listings > 2 {
+		if got := list(kind, node("whole"), node("whole")); !slices.Equal(got, want) || store.listings > 2 {
 			t.Errorf("%s: got %v after reading the keys %d times, want %v", kind, got, store.listings, want)
 		}
 	}
