@@ -29,6 +29,8 @@ type Config struct {
 	Nodes    func() []string // ids of the other nodes
 	Owner    func(naming.Key) string
 	Send     func(to, inbox string, message proto.Message)
+	// Namespaces returns the created namespaces.
+	Namespaces func() []naming.Namespace
 }
 
 // Querier sends queries to the other nodes and responds to theirs.

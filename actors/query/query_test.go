@@ -397,6 +397,25 @@ func TestManySubscriptionsOfAnotherNode(t *testing.T) {
 	})
 }
 
+// A node of release 0.8.0 is also queried for the created namespaces that have no services.
+func TestOldNodesSubscribersInEmptyNamespace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		want := []naming.Subscription{{Key: service(1), Addr: netip.MustParseAddrPort("127.0.0.2:1")}}
+		created := func() []naming.Namespace { return []naming.Namespace{{ID: service(1).Namespace}} }
+		n := startWithPeer(t, actors.Config{Namespaces: created}, func(m proto.Message) proto.Message {
+			q := m.(*actorpb.SubscribersQuery)
+			if q.Like.Naming().Namespace != service(1).Namespace {
+				return actorpb.FromSubscriptions(q.Id, nil)
+			}
+			return actorpb.FromSubscriptions(q.Id, want)
+		})
+		n.SetTopology(actorstest.OwnedBy("a", "b"))
+		if got, coverage := n.Querier.Subscriptions(t.Context(), naming.SubscriptionFilter{}, true); !slices.Equal(got, want) || coverage != naming.Complete {
+			t.Errorf("got %v with coverage %d, want %v", got, coverage, want)
+		}
+	})
+}
+
 func TestFirstEqualsSortedPrefix(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	for size := range 40 {

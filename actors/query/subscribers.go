@@ -116,6 +116,9 @@ func (a *Querier) subscriptionsAtOldNode(
 		return list, coverage
 	}
 	namespaces := append(a.cfg.Views.Namespaces(), naming.DefaultNamespace)
+	for _, created := range a.cfg.Namespaces() { // a client may subscribe before any service exists
+		namespaces = append(namespaces, created.ID)
+	}
 	slices.Sort(namespaces)
 	for _, namespace := range slices.Compact(namespaces) {
 		m, err := a.subscriptionsPage(ctx, node, naming.SubscriptionFilter{Service: naming.Key{Namespace: namespace}}, 0)
