@@ -58,6 +58,7 @@ func Replace(ctx context.Context, o Options) error {
 	}
 	r.java = r.clientBehindFence()
 	defer r.java.Close()
+	defer r.witness.reading.Wait()
 	defer r.fence.lift()
 	r.store = stagedStore{storage: r.Storage, home: r.Home, clustered: r.clustered()}
 	defer r.store.close()

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
+	"time"
 
 	"nactor/internal/backup"
 	"nactor/internal/migrate/reconcile"
 	"nactor/internal/naming"
+	"nactor/internal/sys/wake"
 )
 
 // witness compares the copy with another Java node. A node that is cut off from raft keeps responding,
@@ -17,11 +20,15 @@ type witness struct {
 	reader
 	staged   map[naming.Key]service
 	switches []*backup.Switch
+
+	reading   sync.WaitGroup // owns reader and isCurrent meanwhile
+	isCurrent bool           // the latest read behind the fence has succeeded
 }
 
 // observe notes a batch, and returns an error if the last batch leaves the copy different from the node.
 // It also reads the node before the fence, so that the read behind the fence is quick.
 func (w *witness) observe(ctx context.Context, b *batch) error {
+	w.reading.Wait()
 	if b.Number == 0 {
 		w.staged, w.switches = map[naming.Key]service{}, b.Switches
 	}
@@ -29,7 +36,10 @@ func (w *witness) observe(ctx context.Context, b *batch) error {
 		w.staged[s.Key] = s
 	}
 	switch b.Fence {
-	case raiseFence, probeJava:
+	case raiseFence:
+		return nil
+	case probeJava: // the coordinator reads after listLag too, and the fence has no time for one read after the other
+		w.reading.Go(func() { w.isCurrent = wake.Sleep(ctx, listLag) == nil && w.readBehindFence(ctx) == nil })
 		return nil
 	case checkFence:
 		return w.confirm(ctx)
@@ -39,15 +49,24 @@ func (w *witness) observe(ctx context.Context, b *batch) error {
 
 func (w *witness) read(ctx context.Context) error {
 	if _, _, err := w.next(ctx); err != nil {
+		w.settingsRead = time.Time{} // the next read must not skip them
 		return fmt.Errorf("read its Java node: %w", err)
 	}
 	return nil
 }
 
-func (w *witness) confirm(ctx context.Context) error {
+func (w *witness) readBehindFence(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
-	if err := w.read(ctx); err != nil {
+	return w.read(ctx)
+}
+
+// confirm reads again after a difference, because the coordinator may have read later.
+func (w *witness) confirm(ctx context.Context) error {
+	if w.isCurrent && w.difference() == "" {
+		return nil
+	}
+	if err := w.readBehindFence(ctx); err != nil {
 		return err
 	}
 	if what := w.difference(); what != "" {

@@ -2,6 +2,7 @@ package cutover
 
 import (
 	"context"
+	"net/http"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -44,4 +45,16 @@ func TestWitnessFindsWritesThatTheCopyLacks(t *testing.T) {
 			})
 		}
 	}
+}
+
+func TestWitnessReadsBesideTheCoordinator(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		java := simulate(t, "POST /instance serviceName=db&ephemeral=false&ip=127.0.0.1&port=1")
+		java.latency = func(*http.Request) time.Duration { return 500 * time.Millisecond }
+		s := source{java: java.api, fenced: true, switches: java.api.Switches, settingsChanged: func() time.Time { return time.Time{} }}
+		w := witness{source: s}
+		if err := s.copy(t.Context(), plan{}, w.observe); err != nil {
+			t.Errorf("two reads fit behind the fence, but: %v", err)
+		}
+	})
 }

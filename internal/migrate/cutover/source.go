@@ -36,8 +36,6 @@ const (
 	quickRead = time.Second
 	// maxReads ends the wait for a quick read on a server that is too large or too busy.
 	maxReads = 8
-	// readsBehindFence counts the two reads that the coordinator needs at least, and the read of each [witness].
-	readsBehindFence = 3
 )
 
 // source is the Java node that is copied, and those that it must not lag behind.
@@ -65,7 +63,7 @@ func (s source) copy(ctx context.Context, p plan, stage func(context.Context, *b
 		isQuick := b.Number > 0 && took < quickRead
 		isLast = isQuick || reads == maxReads
 		if isLast && s.fenced {
-			if 2*listLag+readsBehindFence*took > fenceLimit-fenceReserve { // clients would wait in vain
+			if 2*(listLag+took) > fenceLimit-fenceReserve { // clients would wait in vain
 				return fmt.Errorf("a read of Java's changes takes %.1f s, so %w", took.Seconds(), errFenceExpired)
 			}
 			b.Fence = raiseFence
