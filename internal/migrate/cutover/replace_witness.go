@@ -71,18 +71,21 @@ func (w *witness) confirm(ctx context.Context) error {
 	}
 	if what := w.difference(); what != "" {
 		return fmt.Errorf("its Java node disagrees with the first Java node on %s, so the copy may lack writes: "+
-			"check that the nodes reach each other's raft port, or restart the node that is wrong", what)
+			"if that remains so in a minute, check that the nodes reach each other's raft port, and write the value again", what)
 	}
 	return nil
 }
 
 func (w *witness) difference() string {
-	if !sameSwitches(w.switches, w.lastSwitches) {
-		return "the switches"
+	for _, s := range slices.Concat(w.switches, w.lastSwitches) {
+		isSame := func(other *backup.Switch) bool { return *other == *s }
+		if !slices.ContainsFunc(w.switches, isSame) || !slices.ContainsFunc(w.lastSwitches, isSame) {
+			return "the switch " + s.Entry
+		}
 	}
 	for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(w.staged)), maps.Keys(w.copied)) {
 		a, b := w.staged[key], w.copied[key].service
-		if reconcile.Diff(a.agreedWith(b), b.agreedWith(a), reconcile.Health|reconcile.Kind|reconcile.ClusterMetadata) != 0 {
+		if reconcile.Diff(a.agreedWith(b), b.agreedWith(a), reconcile.Kind|reconcile.ClusterMetadata) != 0 {
 			return "the service " + key.String()
 		}
 	}
@@ -91,11 +94,20 @@ func (w *witness) difference() string {
 
 // agreedWith returns the part of a service on which two nodes must agree. That excludes the ephemeral instances
 // that the other node lacks, because each node times them out on its own, and their clients register them again.
+// It also excludes the health of instances, unless no check would ever correct it.
 func (s service) agreedWith(other service) *naming.View {
 	listed := map[naming.Addr]bool{}
 	for _, in := range other.Instances {
 		listed[in.Addr()] = true
 	}
-	isTransient := func(in *naming.Instance) bool { return in.Ephemeral && !listed[in.Addr()] }
-	return &naming.View{Meta: s.Meta, Instances: slices.DeleteFunc(slices.Clone(s.Instances), isTransient)}
+	agreed := &naming.View{Meta: s.Meta}
+	for _, in := range s.Instances {
+		if in.Ephemeral && !listed[in.Addr()] {
+			continue
+		}
+		in = new(*in)
+		in.Healthy = in.Healthy && !in.Ephemeral && s.Meta.Unchecked(in.Cluster)
+		agreed.Instances = append(agreed.Instances, in)
+	}
+	return agreed
 }

@@ -13,21 +13,27 @@ import (
 func TestWitnessFindsWritesThatTheCopyLacks(t *testing.T) {
 	const db, web = "serviceName=db&ephemeral=false&ip=127.0.0.1", "serviceName=web&ip=127.0.0.1"
 	for write, want := range map[string]string{
-		"POST /instance " + db + "&port=2":                                   "@@db",
-		"DELETE /instance " + db + "&port=1":                                 "@@db",
-		"POST /instance serviceName=new&ephemeral=false&ip=127.0.0.1&port=1": "@@new",
-		"PUT /instance " + web + "&port=1&enabled=false":                     "@@web",
-		"PUT /service serviceName=web&protectThreshold=0.5":                  "@@web",
-		"PUT /operator/switches entry=check&value=false":                     "the switches",
-		"POST /instance " + web + "&port=2":                                  "",
-		"DELETE /instance " + web + "&port=1":                                "",
+		"POST /instance " + db + "&port=2":                                     "@@db",
+		"DELETE /instance " + db + "&port=1":                                   "@@db",
+		"POST /instance serviceName=new&ephemeral=false&ip=127.0.0.1&port=1":   "@@new",
+		"PUT /instance " + web + "&port=1&enabled=false":                       "@@web",
+		"PUT /service serviceName=web&protectThreshold=0.5":                    "@@web",
+		"PUT /operator/switches entry=check&value=false":                       "the switch check",
+		"POST /instance " + db + "&port=1&healthy=false":                       "",
+		"POST /instance " + db + "&port=3&healthy=false&clusterName=unchecked": "@@db",
+		"POST /instance " + web + "&port=2":                                    "",
+		"DELETE /instance " + web + "&port=1":                                  "",
 	} {
 		for _, isLate := range []bool{false, true} {
 			synctest.Test(t, func(t *testing.T) {
 				sourceOf := func(java *simulated) source {
 					return source{java: java.api, fenced: true, switches: java.api.Switches, settingsChanged: time.Now}
 				}
-				both := []string{"POST /instance " + db + "&port=1", "POST /instance " + web + "&port=1"}
+				both := []string{
+					"POST /instance " + db + "&port=1&healthy=true", "POST /instance " + web + "&port=1",
+					"POST /instance " + db + "&port=3&healthy=true&clusterName=unchecked",
+					`PUT /cluster serviceName=db&clusterName=unchecked&checkPort=1&healthChecker={"type":"NONE"}`,
+				}
 				copied, other := simulate(t, both...), simulate(t, both...)
 				if !isLate {
 					other.send(write)

@@ -78,7 +78,7 @@ func (r *reader) next(ctx context.Context) (b *batch, wasWritten bool, err error
 	}
 	// The stores of all machines are equal only if they get their switches when they are created.
 	switches := backup.SwitchesOf(current)
-	if isFirst || !sameSwitches(switches, r.lastSwitches) {
+	if isFirst || !slices.EqualFunc(switches, r.lastSwitches, func(a, b *backup.Switch) bool { return *a == *b }) {
 		r.batches, r.lastSwitches = 0, switches
 		b.Switches, b.Registered, b.Services = switches, r.registrations, nil
 		for _, s := range r.copied {
@@ -89,10 +89,6 @@ func (r *reader) next(ctx context.Context) (b *batch, wasWritten bool, err error
 	b.Number = r.batches
 	r.batches++
 	return b, wasWritten, nil
-}
-
-func sameSwitches(a, b []*backup.Switch) bool {
-	return slices.EqualFunc(a, b, func(a, b *backup.Switch) bool { return *a == *b })
 }
 
 // suspects returns the services that may have changed. A listing lacks most settings, so a change of any
