@@ -184,9 +184,9 @@ func (r *request) checkPermission() error {
 	if r.op.access == clientWrite {
 		action = auth.Write
 	}
-	listable := r.op.access == clientList && r.caller.CanList(resource(key))
-	if !listable && !r.caller.Allows(action, resource(key)) {
-		return &auth.MissingPermission{Action: action, Resource: resource(key)}
+	listable := r.op.access == clientList && r.caller.CanList(auth.ServiceResource(key))
+	if !listable && !r.caller.Allows(action, auth.ServiceResource(key)) {
+		return &auth.MissingPermission{Action: action, Resource: auth.ServiceResource(key)}
 	}
 	return nil
 }
@@ -201,13 +201,9 @@ func (r *request) hasServerIdentity() bool {
 	return id.Value != "" && subtle.ConstantTimeCompare(r.Request.Header.Peek(id.Header), []byte(id.Value)) == 1
 }
 
-func resource(k naming.Key) auth.Resource {
-	return auth.Resource{Namespace: k.Namespace, Group: k.Group, Name: k.Name}
-}
-
 // canRead reports whether the caller may read a service. Lists omit all others.
 func (r *request) canRead(k naming.Key) bool {
-	return !r.authRequired() || r.caller.Allows(auth.Read, resource(k))
+	return !r.authRequired() || r.caller.Allows(auth.Read, auth.ServiceResource(k))
 }
 
 // canReadAll reports whether the caller may read every service.

@@ -32,6 +32,7 @@ func TestListsAreFiltered(t *testing.T) {
 	}
 	r.publish(t, "content=x&group=SHOP&dataId=mine&tenant=hidden", admin)
 	must("POST", "/v1/ns/instance?ip=127.0.0.1&port=80&groupName=SHOP&serviceName=mine&namespaceId=hidden")
+	must("POST", "/v1/ns/instance?ip=127.0.0.2&port=80&serviceName=writable&namespaceId=out")
 	const page, search, denied = "&pageNo=1&pageSize=9", "/v1/cs/configs?search=blur&dataId=&group=", "authorization failed!"
 	for path, want := range map[string]string{
 		search + page:                                        `"totalCount":1`,
@@ -47,6 +48,7 @@ func TestListsAreFiltered(t *testing.T) {
 		"/v3/admin/ns/service/list?" + page:                  "mine",
 		"/v1/console/namespaces":                             `"configCount":1`,
 		"/v1/console/namespaces/usage":                       `"data":[{"namespace":"","serviceCount":1,"configCount":1}]`,
+		"/v1/console/clients":                                `"count":1,"clients":[{"ip":"127.0.0.1","registered":1,`,
 		"/v1/console/figures":                                `"services":1,"instances":1,"configurations":1,`,
 		"/v1/console/figures/cluster":                        `"services":1,"instances":1,"configurations":1,`,
 		"/v1/console/search?text=i&limit=1":                  `"more":false,"results":[{"kind":"service","namespace":"public","group":"SHOP","name":"mine"},{"kind":"config"`,

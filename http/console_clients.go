@@ -3,7 +3,6 @@ package http
 import (
 	"cmp"
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -39,11 +38,6 @@ func (r *request) showClients() error {
 	if r.err != nil {
 		return r.err
 	}
-	if !offlineOnly && !r.canReadGroup("*", "*") {
-		if err := r.reserveAllClients(len(r.s.members())); err != nil {
-			return err
-		}
-	}
 	ctx, cancel := context.WithTimeout(context.Background(), 2*inspectTimeout) // a silent node takes half
 	defer cancel()
 	hosts, coverage := r.clientHosts(ctx, offlineOnly)
@@ -65,35 +59,19 @@ func (r *request) showClients() error {
 // clientHosts returns the addresses of the clients that the caller may see, sorted. The caller must not
 // modify the result.
 func (r *request) clientHosts(ctx context.Context, offlineOnly bool) (hosts []string, coverage naming.Coverage) {
-	if !offlineOnly && r.canReadGroup("*", "*") {
-		return r.s.cfg.Audience.Hosts(ctx)
-	}
-	services := r.s.cfg.Reader.Services("")
-	if offlineOnly {
-		services = slices.Values(r.s.cfg.Irregular())
-	}
-	found := map[string]bool{}
-	for v := range r.s.views(r.readable(services)) {
-		for _, in := range offlineInstancesOf(v) {
-			found[in.ip] = true
-		}
-		if offlineOnly {
-			continue
-		}
-		for _, in := range v.Instances {
-			found[ipaddr.Canonical(in.IP)] = true
-		}
-	}
-	if !offlineOnly {
-		var subs []naming.Subscription
-		subs, coverage = r.s.cfg.Audience.Subscriptions(ctx, naming.SubscriptionFilter{}, true)
-		for _, s := range subs {
-			if r.canRead(s.Key) {
-				found[s.Host()] = true
+	switch {
+	case offlineOnly:
+		for v := range r.s.views(r.readable(slices.Values(r.s.cfg.Irregular()))) {
+			for _, in := range offlineInstancesOf(v) {
+				hosts = append(hosts, in.ip)
 			}
 		}
+		slices.SortFunc(hosts, ipaddr.Compare)
+		return slices.Compact(hosts), naming.Complete
+	case r.authRequired():
+		return r.s.cfg.Audience.Hosts(ctx, r.caller.Readable())
 	}
-	return slices.SortedFunc(maps.Keys(found), ipaddr.Compare), coverage
+	return r.s.cfg.Audience.Hosts(ctx, []string{auth.Everything})
 }
 
 // summarizeClients counts what the clients at some canonical addresses have.

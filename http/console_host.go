@@ -120,7 +120,7 @@ func (r *request) hostInstance(v *naming.View, a naming.Addr) adminapi.HostInsta
 	o := v.OverrideAt(a)
 	return adminapi.HostInstance{
 		Namespace: v.Key.Namespace, Group: v.Key.Group, Service: v.Key.Name, IP: a.IP, Port: a.Port, Cluster: a.Cluster,
-		Writable:   !r.authRequired() || r.caller.Allows(auth.Write, resource(v.Key)),
+		Writable:   !r.authRequired() || r.caller.Allows(auth.Write, auth.ServiceResource(v.Key)),
 		Overridden: o != nil, Drained: o.Offline(), KeptUntil: v.KeptUntil(a, time.Now()),
 		WholeHost: v.DataModel != naming.V1 && o != nil && o.WholeHost, NewPort: isNewPort(v, a),
 	}

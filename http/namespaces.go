@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"nactor/internal/audit"
+	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/errdefs"
 	"nactor/internal/naming"
@@ -193,7 +194,7 @@ func (r *request) serviceCount(namespace string) (count int) {
 	switch {
 	case r.canReadGroup(namespace, "*"):
 		_, count = r.s.cfg.Reader.ServicePage(namespace, "", false, 1, 1)
-	case r.caller.CanList(resource(naming.Key{Namespace: namespace, Group: "*", Name: "*"})):
+	case r.caller.CanList(auth.ServiceResource(naming.Key{Namespace: namespace, Group: "*", Name: "*"})):
 		_, count = naming.PageOf(r.readable(r.s.cfg.Reader.Services(namespace)), 1, 1)
 	}
 	return count

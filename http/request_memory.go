@@ -76,10 +76,9 @@ func (r *request) reserveResponse() error {
 	return nil
 }
 
-// reserveAllClients reserves memory for a request that collects all instances, and the subscriptions of
-// some nodes. Each node has about as many as this one.
-func (r *request) reserveAllClients(nodes int) error {
+// reserveAllClients reserves memory for a request that collects all instances, and this node's subscriptions.
+func (r *request) reserveAllClients() error {
 	const instanceCost, subscriptionCost = 200, 400
 	n := r.s.cfg.Reader.Counts()
-	return r.reserveItem(n.Instances*instanceCost + nodes*n.Subscribers*subscriptionCost)
+	return r.reserveItem(n.Instances*instanceCost + n.Subscribers*subscriptionCost)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/valyala/fasthttp/fasthttputil"
 
 	"nactor/internal/adminapi"
+	"nactor/internal/auth"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
 	"nactor/internal/configs/configstest"
@@ -291,12 +292,18 @@ func (f *registry) Subscriptions(_ context.Context, filter naming.SubscriptionFi
 	return slices.DeleteFunc(out, func(s naming.Subscription) bool { return !filter.MatchesService(s.Key) || !matches(s.Subscriber) }), coverage
 }
 
-func (f *registry) Hosts(ctx context.Context) (hosts []string, _ naming.Coverage) {
+func (f *registry) Hosts(ctx context.Context, resources []string) (hosts []string, _ naming.Coverage) {
+	counts := auth.ServiceFilter(resources)
+	if counts == nil {
+		counts = func(naming.Key) bool { return true }
+	}
 	subs, coverage := f.Subscriptions(ctx, naming.SubscriptionFilter{}, true)
 	for _, s := range subs {
-		hosts = append(hosts, s.Host())
+		if counts(s.Key) {
+			hosts = append(hosts, s.Host())
+		}
 	}
-	for key := range f.Services("") {
+	for key := range filterSeq(f.Services(""), counts) {
 		for _, in := range f.View(key).Instances {
 			hosts = append(hosts, ipaddr.Canonical(in.IP))
 		}

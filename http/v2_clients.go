@@ -162,7 +162,7 @@ func (r *request) operatorMetricsV2() error {
 // listClientIDs lists the clients that publish a service that the caller may read, or subscribe to
 // one on this node.
 func (r *request) listClientIDs() error {
-	if err := r.reserveAllClients(1); err != nil {
+	if err := r.reserveAllClients(); err != nil {
 		return err
 	}
 	return r.marshal(append([]string{}, slices.Sorted(maps.Keys(r.s.clientIDs(r.canRead)))...))

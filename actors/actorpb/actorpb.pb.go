@@ -4716,7 +4716,8 @@ type SubscribersQuery struct {
 	Clients       []string `protobuf:"bytes,4,rep,name=clients,proto3" json:"clients,omitempty"`
 	Udp           bool     `protobuf:"varint,5,opt,name=udp,proto3" json:"udp,omitempty"`
 	Partition     uint32   `protobuf:"varint,6,opt,name=partition,proto3" json:"partition,omitempty"` // where to begin
-	Hosts         bool     `protobuf:"varint,7,opt,name=hosts,proto3" json:"hosts,omitempty"`         // list the addresses of all subscribers instead
+	Hosts         bool     `protobuf:"varint,7,opt,name=hosts,proto3" json:"hosts,omitempty"`         // list the addresses of the subscribers instead
+	Resources     []string `protobuf:"bytes,8,rep,name=resources,proto3" json:"resources,omitempty"`  // of permissions: hosts lists only the subscribers of the services that these cover
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4798,6 +4799,13 @@ func (x *SubscribersQuery) GetHosts() bool {
 		return x.Hosts
 	}
 	return false
+}
+
+func (x *SubscribersQuery) GetResources() []string {
+	if x != nil {
+		return x.Resources
+	}
+	return nil
 }
 
 type SubscribersAnswer struct {
@@ -6202,7 +6210,7 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\x0fStructureAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12,\n" +
 	"\amissing\x18\x03 \x03(\v2\x12.nactor.actors.KeyR\amissing\x12/\n" +
-	"\brepaired\x18\x05 \x03(\v2\x13.nactor.actors.ViewR\brepairedJ\x04\b\x02\x10\x03J\x04\b\x04\x10\x05\"\xc0\x01\n" +
+	"\brepaired\x18\x05 \x03(\v2\x13.nactor.actors.ViewR\brepairedJ\x04\b\x02\x10\x03J\x04\b\x04\x10\x05\"\xde\x01\n" +
 	"\x10SubscribersQuery\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12&\n" +
 	"\x04like\x18\x02 \x01(\v2\x12.nactor.actors.KeyR\x04like\x12\x14\n" +
@@ -6210,7 +6218,8 @@ const file_actors_actorpb_actorpb_proto_rawDesc = "" +
 	"\aclients\x18\x04 \x03(\tR\aclients\x12\x10\n" +
 	"\x03udp\x18\x05 \x01(\bR\x03udp\x12\x1c\n" +
 	"\tpartition\x18\x06 \x01(\rR\tpartition\x12\x14\n" +
-	"\x05hosts\x18\a \x01(\bR\x05hosts\"\x9e\x01\n" +
+	"\x05hosts\x18\a \x01(\bR\x05hosts\x12\x1c\n" +
+	"\tresources\x18\b \x03(\tR\tresources\"\x9e\x01\n" +
 	"\x11SubscribersAnswer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12A\n" +
 	"\rsubscriptions\x18\x02 \x03(\v2\x1b.nactor.actors.SubscriptionR\rsubscriptions\x12\x17\n" +

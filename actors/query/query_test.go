@@ -389,8 +389,13 @@ func TestManySubscriptionsOfAnotherNode(t *testing.T) {
 		check(naming.SubscriptionFilter{UDP: true}, 0, naming.Complete)
 		for _, old = range []bool{false, true} {
 			check(naming.SubscriptionFilter{Service: keyOf(1), Exact: true}, clients, naming.Complete)
-			if hosts, coverage := a.Querier.Hosts(t.Context()); len(hosts) != clients || hosts[10] != "127.0.0.10" || (coverage == naming.Truncated) != old {
+			if hosts, coverage := a.Querier.Hosts(t.Context(), []string{"public:g:*"}); len(hosts) != clients || hosts[10] != "127.0.0.10" || (coverage == naming.Truncated) != old {
 				t.Errorf("old %t: got the hosts %v with coverage %d", old, hosts, coverage)
+			}
+			for _, resources := range [][]string{nil, {"dev:*:*", "public:g:config/*"}} {
+				if hosts, _ := a.Querier.Hosts(t.Context(), resources); len(hosts) > 0 {
+					t.Errorf("old %t: %v reveal the hosts %v", old, resources, hosts)
+				}
 			}
 		}
 		check(naming.SubscriptionFilter{}, query.OldMaxResults, naming.Truncated)

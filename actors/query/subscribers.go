@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"nactor/actors/actorpb"
+	"nactor/internal/auth"
 	"nactor/internal/naming"
 )
 
@@ -29,10 +30,11 @@ func (a *Querier) Subscriptions(ctx context.Context, f naming.SubscriptionFilter
 }
 
 // Hosts implements [naming.SubscriberFinder].
-func (a *Querier) Hosts(ctx context.Context) ([]string, naming.Coverage) {
+func (a *Querier) Hosts(ctx context.Context, resources []string) ([]string, naming.Coverage) {
+	counts := auth.ServiceFilter(resources)
 	remote, coverage := fromPeers(a, func(node string) (hosts []string, _ naming.Coverage) {
 		m, err := One[*actorpb.SubscribersAnswer](ctx, a, node, func(id uint64) proto.Message {
-			return &actorpb.SubscribersQuery{Id: id, Like: &actorpb.Key{}, Hosts: true}
+			return &actorpb.SubscribersQuery{Id: id, Like: &actorpb.Key{}, Hosts: true, Resources: resources}
 		})
 		if err != nil {
 			return nil, naming.NodeSilent
@@ -42,11 +44,13 @@ func (a *Querier) Hosts(ctx context.Context) ([]string, naming.Coverage) {
 		}
 		list, coverage := a.subscriptionsAtOldNode(ctx, node, naming.SubscriptionFilter{}, m)
 		for _, s := range list {
-			hosts = append(hosts, s.Host())
+			if counts == nil || counts(s.Key) {
+				hosts = append(hosts, s.Host())
+			}
 		}
 		return hosts, coverage
 	})
-	return a.cfg.Views.Hosts(remote), coverage
+	return a.cfg.Views.Hosts(remote, counts), coverage
 }
 
 // MayHaveUDPSubscribers reports whether any node has one, or too many subscribers to tell.
@@ -133,7 +137,7 @@ func (a *Querier) subscriptionsAtOldNode(
 // subscribers lists the subscribers of this node.
 func (a *Querier) subscribers(_ context.Context, q *actorpb.SubscribersQuery) *actorpb.SubscribersAnswer {
 	if q.Hosts {
-		return &actorpb.SubscribersAnswer{Hosts: a.cfg.Views.SubscriberHosts(), Next: new(uint32(0))}
+		return &actorpb.SubscribersAnswer{Hosts: a.cfg.Views.SubscriberHosts(auth.ServiceFilter(q.Resources)), Next: new(uint32(0))}
 	}
 	f := naming.SubscriptionFilter{Service: q.Like.Naming(), Exact: q.Exact, Clients: q.Clients, UDP: q.Udp}
 	list, next := a.cfg.Views.Subscriptions(f, int(min(q.Partition, naming.Partitions)), subscriptionsPage)

@@ -70,11 +70,20 @@ func (s *Views) ServicesOf(clients ...string) (keys []naming.Key) {
 	return slices.Compact(keys)
 }
 
-// SubscriberHosts returns the addresses of the local subscribers, in no particular order.
-func (s *Views) SubscriberHosts() (names []string) {
+// has reports whether a host has one of some roles in a service that counts. A nil counts accepts all services.
+func (h *host) has(roles role, counts func(naming.Key) bool) bool {
+	if counts == nil {
+		return h.roles&roles != 0
+	}
+	return slices.ContainsFunc(h.mentions, func(m mention) bool { return m.roles&roles != 0 && counts(*m.service) })
+}
+
+// SubscriberHosts returns the addresses of the local subscribers of the services that count, in no
+// particular order. A nil counts accepts all services.
+func (s *Views) SubscriberHosts(counts func(naming.Key) bool) (names []string) {
 	s.withHosts(func(x *hostIndex) {
 		for _, h := range x.listed() {
-			if h.roles&subscribes != 0 {
+			if h.has(subscribes, counts) {
 				names = append(names, h.name)
 			}
 		}
@@ -82,21 +91,25 @@ func (s *Views) SubscriberHosts() (names []string) {
 	return names
 }
 
-// Hosts returns the addresses that have an instance, a drain or a local subscriber, together with
-// others, in the order of [ipaddr.Compare]. The caller must not modify the result.
-func (s *Views) Hosts(others []string) (names []string) {
+// Hosts returns the addresses that have an instance, a drain or a local subscriber in a service that
+// counts, together with others, in the order of [ipaddr.Compare]. A nil counts accepts all services.
+// The caller must not modify the result.
+func (s *Views) Hosts(others []string, counts func(naming.Key) bool) (names []string) {
 	var local []*host
 	added := map[string]*host{}
 	s.withHosts(func(x *hostIndex) {
 		local = x.listed()
 		names = x.names
+		if counts != nil {
+			local = slices.DeleteFunc(slices.Clone(local), func(h *host) bool { return !h.has(provides|subscribes, counts) })
+		}
 		for _, name := range others {
-			if h := x.byName[name]; h == nil || h.roles == 0 {
+			if h := x.byName[name]; h == nil || !h.has(provides|subscribes, counts) {
 				added[name] = newHost(name)
 			}
 		}
 	})
-	if len(added) == 0 {
+	if len(added) == 0 && counts == nil {
 		return names
 	}
 	return sortHosts(slices.AppendSeq(slices.Clone(local), maps.Values(added)))

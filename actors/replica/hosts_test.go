@@ -16,7 +16,7 @@ func TestHostIndex(t *testing.T) {
 	other := naming.Key{Namespace: "dev", Group: "g", Name: "other"}
 	expect := func(hosts, client string, want ...naming.Key) {
 		t.Helper()
-		if got := fmt.Sprint(r.Hosts(nil)); got != hosts {
+		if got := fmt.Sprint(r.Hosts(nil, nil)); got != hosts {
 			t.Errorf("the hosts are %s, want %s", got, hosts)
 		}
 		if got := r.ServicesOf(client); !slices.Equal(got, want) {
@@ -32,8 +32,12 @@ func TestHostIndex(t *testing.T) {
 	r.merge(FromReplica, published(connection, 5, "127.0.0.9"))
 	r.SubscribeConn(other, naming.Subscriber{Addr: netip.MustParseAddrPort("127.0.0.8:1"), Connection: connection})
 	expect("[127.0.0.8 127.0.0.9 127.0.0.10 ::1 db]", "1_0:0:0:0:0:0:0:1_4711", other, key)
-	if got := fmt.Sprint(r.SubscriberHosts(), r.Hosts([]string{"127.0.0.11", "127.0.0.9"})); got != "[127.0.0.8] [127.0.0.8 127.0.0.9 127.0.0.10 127.0.0.11 ::1 db]" {
+	if got := fmt.Sprint(r.SubscriberHosts(nil), r.Hosts([]string{"127.0.0.11", "127.0.0.9"}, nil)); got != "[127.0.0.8] [127.0.0.8 127.0.0.9 127.0.0.10 127.0.0.11 ::1 db]" {
 		t.Errorf("the subscribers, and the hosts with those of another node: %s", got)
+	}
+	isOther := func(k naming.Key) bool { return k == other }
+	if got := fmt.Sprint(r.SubscriberHosts(isOther), r.Hosts([]string{"127.0.0.9"}, isOther)); got != "[127.0.0.8] [127.0.0.8 127.0.0.9]" {
+		t.Errorf("the same of one service: %s", got)
 	}
 
 	r.UnsubscribeConn(other, connection)

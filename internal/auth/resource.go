@@ -56,6 +56,7 @@ const defaultNamespace = "public"
 
 // grant is a parsed permission.
 type grant struct {
+	resource               string // as in the permission
 	read, write            bool
 	namespace, group, name string // patterns; name as in [Resource.path]
 	whole                  string // set if the resource does not have these three parts
@@ -65,7 +66,7 @@ type grant struct {
 // as a regular expression, so that "." matches any character and one unclosed bracket breaks
 // authorization for everyone.
 func newGrant(p Permission) grant {
-	g := grant{read: strings.Contains(p.Action, "r"), write: strings.Contains(p.Action, "w")}
+	g := grant{resource: p.Resource, read: strings.Contains(p.Action, "r"), write: strings.Contains(p.Action, "w")}
 	// The parts are matched separately, so that a group containing a colon cannot pass for a
 	// service of another group.
 	parts := strings.SplitN(p.Resource, ":", 3)

@@ -13,8 +13,9 @@ type SubscriberFinder interface {
 	// set, and otherwise those of this node. The result is unordered and may contain duplicates.
 	Subscriptions(ctx context.Context, f SubscriptionFilter, clusterWide bool) ([]Subscription, Coverage)
 	// Hosts returns the canonical addresses that have an instance, a drain or, on any node, a
-	// subscriber, in the order of [ipaddr.Compare]. The caller must not modify the result.
-	Hosts(ctx context.Context) ([]string, Coverage)
+	// subscriber, in the order of [ipaddr.Compare]. Only the services count that one of the resources of
+	// some permissions covers. The caller must not modify the result.
+	Hosts(ctx context.Context, resources []string) ([]string, Coverage)
 }
 
 // Coverage says how complete a list is to which all nodes contribute. Of two values, the greater is worse.

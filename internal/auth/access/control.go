@@ -138,6 +138,17 @@ func (c Caller) Allows(action auth.Action, r auth.Resource) bool {
 	return c.trusted != "" || c.accounts != nil && c.accounts.Allows(c.Name, action, r)
 }
 
+// Readable returns the resources of the permissions that let the caller read; see [auth.ServiceFilter].
+func (c Caller) Readable() []string {
+	switch {
+	case c.Admin():
+		return []string{auth.Everything}
+	case c.accounts == nil:
+		return nil
+	}
+	return c.accounts.Readable(c.Name)
+}
+
 // CanList reports whether the caller may read anything that a listing covers.
 func (c Caller) CanList(r auth.Resource) bool {
 	return c.trusted != "" || c.accounts != nil && c.accounts.CanList(c.Name, r)
