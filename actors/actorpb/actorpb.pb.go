@@ -4717,7 +4717,7 @@ type SubscribersQuery struct {
 	Udp           bool     `protobuf:"varint,5,opt,name=udp,proto3" json:"udp,omitempty"`
 	Partition     uint32   `protobuf:"varint,6,opt,name=partition,proto3" json:"partition,omitempty"` // where to begin
 	Hosts         bool     `protobuf:"varint,7,opt,name=hosts,proto3" json:"hosts,omitempty"`         // list the addresses of the subscribers instead
-	Resources     []string `protobuf:"bytes,8,rep,name=resources,proto3" json:"resources,omitempty"`  // of permissions: hosts lists only the subscribers of the services that these cover
+	Resources     []string `protobuf:"bytes,8,rep,name=resources,proto3" json:"resources,omitempty"`  // With hosts, only the services count that these permission resources cover.
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

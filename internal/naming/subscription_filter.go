@@ -13,8 +13,8 @@ type SubscriberFinder interface {
 	// set, and otherwise those of this node. The result is unordered and may contain duplicates.
 	Subscriptions(ctx context.Context, f SubscriptionFilter, clusterWide bool) ([]Subscription, Coverage)
 	// Hosts returns the canonical addresses that have an instance, a drain or, on any node, a
-	// subscriber, in the order of [ipaddr.Compare]. Only the services count that one of the resources of
-	// some permissions covers. The caller must not modify the result.
+	// subscriber, in the order of [ipaddr.Compare]. It considers only the services that the resources
+	// of the given permissions cover. The caller must not modify the result.
 	Hosts(ctx context.Context, resources []string) ([]string, Coverage)
 }
 

@@ -116,7 +116,7 @@ func testDisagreeingMemberCallsTheSwitchOff(c *cluster) {
 		}
 		return isCutOff
 	})
-	fail("disagrees with the first Java node on the service", c.launchAll("replace", "--yes")...)
+	fail("disagrees with the first Java node about the service", c.launchAll("replace", "--yes")...)
 	c.java.Intercept(nil)
 	check()
 }

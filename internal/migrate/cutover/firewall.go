@@ -44,7 +44,7 @@ func (c *command) ruleHost() netip.Addr {
 
 // What an operator accepts with --firewall=false.
 const (
-	lossOfReplace = "changes of the last seconds before the switch can be lost"
+	lossOfReplace = "changes of the last seconds before the switch can be lost, and so can changes that the first Java node has missed"
 	lossOfReturn  = "Java's first lists are incomplete, so calls between applications can fail"
 )
 

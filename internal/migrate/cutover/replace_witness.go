@@ -20,6 +20,7 @@ type witness struct {
 	reader
 	staged   map[naming.Key]service
 	switches []*backup.Switch
+	fencedAt time.Time
 
 	reading   sync.WaitGroup // owns reader and isCurrent meanwhile
 	isCurrent bool           // the latest read behind the fence has succeeded
@@ -37,9 +38,11 @@ func (w *witness) observe(ctx context.Context, b *batch) error {
 	}
 	switch b.Fence {
 	case raiseFence:
+		w.fencedAt = time.Now()
 		return nil
-	case probeJava: // the coordinator reads after listLag too, and the fence has no time for one read after the other
-		w.reading.Go(func() { w.isCurrent = wake.Sleep(ctx, listLag) == nil && w.readBehindFence(ctx) == nil })
+	case probeJava: // the coordinator pauses as long, and the fence has no time for one read after the other
+		pause := max(listLag, maxListLag-time.Since(w.fencedAt))
+		w.reading.Go(func() { w.isCurrent = wake.Sleep(ctx, pause) == nil && w.readBehindFence(ctx) == nil })
 		return nil
 	case checkFence:
 		return w.confirm(ctx)
@@ -70,8 +73,8 @@ func (w *witness) confirm(ctx context.Context) error {
 		return err
 	}
 	if what := w.difference(); what != "" {
-		return fmt.Errorf("its Java node disagrees with the first Java node on %s, so the copy may lack writes: "+
-			"if that remains so in a minute, check that the nodes reach each other's raft port, and write the value again", what)
+		return fmt.Errorf("its Java node disagrees with the first Java node about %s, so the copy may lack writes: "+
+			"if that remains so in a minute, check that the nodes reach each other's raft port, and repeat the last change to it", what)
 	}
 	return nil
 }

@@ -41,7 +41,7 @@ func TestWitnessFindsWritesThatTheCopyLacks(t *testing.T) {
 				w := witness{source: sourceOf(other)}
 				err := sourceOf(copied).copy(t.Context(), plan{}, func(ctx context.Context, b *batch) error {
 					if isLate && b.Fence == raiseFence {
-						other.send(write)
+						time.AfterFunc(maxListLag-100*time.Millisecond, func() { other.send(write) })
 					}
 					return w.observe(ctx, b)
 				})
