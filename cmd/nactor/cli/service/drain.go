@@ -57,8 +57,8 @@ In 1.x mode, a drain cannot be kept: an instance is online as soon as it registe
 and the command exits with 8 if --keep is over a minute. After a rollback to 1.x mode or
 to Java Nacos, earlier drains are no longer kept either.
 
-Drain one host at a time. Two drains at once can take the last instances of a service
-offline. The command notices that only afterwards: it exits with 1, and undoes nothing.
+If a service's other instances go offline during the drain, for example through a second
+drain, the command brings the host back online in that service, and exits with 1.
 
 ` + hostJSON + `
 
@@ -155,40 +155,48 @@ func (d *drain) apply(ctx context.Context, in adminapi.HostInstance) error {
 	return d.Client().KeepOffline(ctx, in, keep, d.wholeHost)
 }
 
+// finish repeats the check for last instances, because another host may have been drained at the
+// same time. It brings an instance back online if its service has no other.
 func (d *drain) finish(ctx context.Context, _ io.Writer, steps []hostStep) error {
-	return d.checkAvailable(ctx, steps)
-}
-
-// checkAvailable returns an error if the drain has taken a service's last available instance after all, as
-// when another host was drained at the same time.
-func (d *drain) checkAvailable(ctx context.Context, steps []hostStep) error {
-	changed := slices.DeleteFunc(slices.Clone(steps), func(s hostStep) bool { return !s.Changed || !s.wasEnabled })
-	if d.force || len(changed) == 0 {
+	wentOffline := func(s hostStep) bool { return s.Changed && s.wasEnabled }
+	if d.force || !slices.ContainsFunc(steps, wentOffline) {
 		return nil
 	}
 	const failed = "check that the drained services are still available: %w"
 	if _, err := d.Client().Host(ctx, d.address, d.Namespace); err != nil { // makes the node catch up with the others
 		return fmt.Errorf(failed, err)
 	}
-	var emptied []string
-	for _, s := range changed {
-		service := s.Grouped()
-		list, err := d.Client().Instances(ctx, s.Namespace, service)
+	var spared []string
+	for i, s := range steps {
+		if !wentOffline(s) {
+			continue
+		}
+		list, err := d.Client().Instances(ctx, s.Namespace, s.Grouped())
 		if err != nil && !errors.Is(err, admin.ErrNoService) {
 			return fmt.Errorf(failed, err)
 		}
 		wouldServe := func(in admin.Instance) bool { return in.Address() == s.Address() && in.Healthy && in.Weight > 0 }
-		if slices.ContainsFunc(list, wouldServe) && !slices.ContainsFunc(list, admin.Instance.Serving) {
-			emptied = append(emptied, cli.Cell(s.Namespace+"/"+service))
+		if !slices.ContainsFunc(list, wouldServe) || slices.ContainsFunc(list, admin.Instance.Serving) {
+			continue
 		}
+		service := cli.Cell(s.Namespace + "/" + s.Grouped())
+		if err := d.undo(ctx, s.HostInstance); err != nil {
+			return exit.With(exit.Failure, fmt.Errorf("no instance of %s is available now, so undrain the host: %w", service, err))
+		}
+		steps[i].Enabled, steps[i].Changed = true, false
+		spared = append(spared, service)
 	}
-	if len(emptied) == 0 {
+	if len(spared) == 0 {
 		return nil
 	}
-	undo := "nactor instance undrain " + d.address
-	if d.Namespace != "" {
-		undo += " --namespace " + d.Namespace
+	return exit.With(exit.Failure, fmt.Errorf("the host is back online in %s, whose other instances went offline during the drain: "+
+		"drain it again when they are available", strings.Join(spared, ", ")))
+}
+
+// undo brings back an instance that was online before the drain.
+func (d *drain) undo(ctx context.Context, in adminapi.HostInstance) error {
+	if d.in1XMode || in.RegisteredOffline {
+		return d.setEnabled(ctx, in, true)
 	}
-	return exit.With(exit.Failure, fmt.Errorf("no instance of %s is available now, because others went offline during the drain: undo it with %s",
-		strings.Join(slices.Compact(emptied), ", "), undo))
+	return d.Client().ResetOverride(ctx, in, true)
 }
