@@ -99,7 +99,7 @@ func TestDrain(t *testing.T) {
 		{addr, "undrain 127.0.0.5 --dry-run", exit.OK, "solo DEFAULT_GROUP prod 127.0.0.5:80 DEFAULT bring online", ""},
 		{addr, "undrain 127.0.0.5", exit.OK, "Now online: 3 of 3", "cart orders solo"},
 		{addr, "drain 127.0.0.5:81 --json", exit.NotFound, `{"instances":[],"in1xMode":false,"filtered":false}`, "cart orders solo"},
-		{drainsOtherHost.URL, "drain 127.0.0.5 -n public", exit.Failure, "back online in public/DEFAULT_GROUP@@cart", "cart orders solo"},
+		{drainsOtherHost.URL, "drain 127.0.0.5 -n public", exit.Failure, "DEFAULT_GROUP@@cart went offline during the drain, so the drain was undone", "cart orders solo"},
 	} {
 		code, stdout, stderr := runCLI(strings.Fields("instance " + step.line + " --yes --server " + step.server)...)
 		if code != step.code || !strings.Contains(clitest.Squeeze(stdout+stderr), step.text) {

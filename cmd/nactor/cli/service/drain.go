@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -58,7 +57,7 @@ and the command exits with 8 if --keep is over a minute. After a rollback to 1.x
 to Java Nacos, earlier drains are no longer kept either.
 
 If a service's other instances go offline during the drain, for example through a second
-drain, the command brings the host back online in that service, and exits with 1.
+drain, the command brings the host back online in all its services, and exits with 1.
 
 ` + hostJSON + `
 
@@ -156,41 +155,50 @@ func (d *drain) apply(ctx context.Context, in adminapi.HostInstance) error {
 }
 
 // finish repeats the check for last instances, because another host may have been drained at the
-// same time. It brings an instance back online if its service has no other.
+// same time. If a service has no available instance now, it undoes the drain.
 func (d *drain) finish(ctx context.Context, _ io.Writer, steps []hostStep) error {
-	wentOffline := func(s hostStep) bool { return s.Changed && s.wasEnabled }
-	if d.force || !slices.ContainsFunc(steps, wentOffline) {
+	var taken []*hostStep
+	for i, s := range steps {
+		if s.changes() && s.wasEnabled { // a request that failed may have been applied too
+			taken = append(taken, &steps[i])
+		}
+	}
+	if d.force || len(taken) == 0 {
 		return nil
 	}
+	service, err := d.emptied(ctx, taken)
+	if service == "" {
+		return err
+	}
+	outcome := "so the drain was undone: run it again when they are available"
+	for _, s := range taken {
+		if err := d.undo(ctx, s.HostInstance); err == nil {
+			s.Enabled, s.Changed = true, false
+		} else if s.Changed {
+			outcome = fmt.Sprintf("and undoing the drain failed (%v): undrain the host", err)
+		}
+	}
+	return exit.With(exit.Failure, fmt.Errorf("the other instances of %s went offline during the drain, %s", service, outcome))
+}
+
+// emptied returns a service that has no available instance, but would have one without the drain.
+func (d *drain) emptied(ctx context.Context, taken []*hostStep) (service string, _ error) {
 	const failed = "check that the drained services are still available: %w"
 	if _, err := d.Client().Host(ctx, d.address, d.Namespace); err != nil { // makes the node catch up with the others
-		return fmt.Errorf(failed, err)
+		return "", fmt.Errorf(failed, err)
 	}
-	var spared []string
-	for i, s := range steps {
-		if !wentOffline(s) {
-			continue
-		}
+	var unchecked error
+	for _, s := range taken {
 		list, err := d.Client().Instances(ctx, s.Namespace, s.Grouped())
-		if err != nil && !errors.Is(err, admin.ErrNoService) {
-			return fmt.Errorf(failed, err)
+		if err != nil && !errors.Is(err, admin.ErrNoService) && s.Changed {
+			unchecked = fmt.Errorf(failed, err)
 		}
 		wouldServe := func(in admin.Instance) bool { return in.Address() == s.Address() && in.Healthy && in.Weight > 0 }
-		if !slices.ContainsFunc(list, wouldServe) || slices.ContainsFunc(list, admin.Instance.Serving) {
-			continue
+		if slices.ContainsFunc(list, wouldServe) && !slices.ContainsFunc(list, admin.Instance.Serving) {
+			return cli.Cell(s.Namespace + "/" + s.Grouped()), nil
 		}
-		service := cli.Cell(s.Namespace + "/" + s.Grouped())
-		if err := d.undo(ctx, s.HostInstance); err != nil {
-			return exit.With(exit.Failure, fmt.Errorf("no instance of %s is available now, so undrain the host: %w", service, err))
-		}
-		steps[i].Enabled, steps[i].Changed = true, false
-		spared = append(spared, service)
 	}
-	if len(spared) == 0 {
-		return nil
-	}
-	return exit.With(exit.Failure, fmt.Errorf("the host is back online in %s, whose other instances went offline during the drain: "+
-		"drain it again when they are available", strings.Join(spared, ", ")))
+	return "", unchecked
 }
 
 // undo brings back an instance that was online before the drain.
