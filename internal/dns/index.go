@@ -24,8 +24,9 @@ type Registry interface {
 // index finds the services of a namespace by their names in lower case. Queries and
 // [Server.Refresh] bring it up to date, so registrations do not wait for it.
 type index struct {
-	registry  Registry
-	namespace string
+	registry     Registry
+	namespace    string
+	defaultGroup string // in lower case
 
 	sync.RWMutex
 	services map[string][]*service // by "service.group"; sorted by key
@@ -64,17 +65,21 @@ func (x *index) set(key naming.Key, exists bool) {
 	name := fullName(key)
 	list := x.services[name]
 	i, found := slices.BinarySearchFunc(list, key, func(s *service, key naming.Key) int { return s.key.Compare(key) })
+	change := -1
 	switch {
 	case found == exists:
+		return
 	case exists:
 		x.services[name] = slices.Insert(list, i, &service{key: key})
-		x.countParents(name, 1)
+		change = 1
 	case len(list) == 1:
 		delete(x.services, name)
-		x.countParents(name, -1)
 	default:
 		x.services[name] = slices.Delete(list, i, i+1)
-		x.countParents(name, -1)
+	}
+	x.countParents(name, change)
+	if short := len(key.Name); name[short+1:] == x.defaultGroup { // it also has a name without its group
+		x.countParents(name[:short], change)
 	}
 }
 

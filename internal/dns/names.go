@@ -54,7 +54,7 @@ func cutProtocol(name string) (before, after string, found bool) {
 // spelling, then one whose group the name includes, as Nacos would, and then the first.
 func (z *zone) lookup(name string) (best *service, exists bool) {
 	full := lower(name)
-	inDefaultGroup := full + "." + z.lowerGroup
+	inDefaultGroup := full + "." + z.index.defaultGroup
 	consider := func(s *service) {
 		if best == nil || z.closeness(name, s.key) > z.closeness(name, best.key) {
 			best = s
@@ -68,7 +68,7 @@ func (z *zone) lookup(name string) (best *service, exists bool) {
 			consider(s)
 		}
 	}
-	return best, best != nil || name == "" || z.index.parents[full]+z.index.parents[inDefaultGroup] > 0
+	return best, best != nil || name == "" || z.index.parents[full] > 0
 }
 
 // closeness is 2 if a name has the case of a service's name, plus 1 if it has the case of its group.

@@ -137,7 +137,7 @@ func TestNamesFollowTheRegistry(t *testing.T) {
 					t.Fatalf("%s is %v, want one of %v", name, s, matches)
 				case isParent && !exists:
 					t.Fatalf("%s does not exist, but has services below it", name)
-				case exists && s == nil && !isParent && !r.hasGroupEndingIn(name+".g"):
+				case exists && s == nil && !isParent:
 					t.Fatalf("%s exists", name)
 				}
 			},
@@ -161,13 +161,6 @@ func TestNamesFollowTheRegistry(t *testing.T) {
 				}
 			},
 		})
-	})
-}
-
-// hasGroupEndingIn finds the case in which an unused name gets an empty answer instead of NXDOMAIN.
-func (r *rig) hasGroupEndingIn(suffix string) bool {
-	return slices.ContainsFunc(slices.Collect(r.views.Services("")), func(key naming.Key) bool {
-		return strings.HasSuffix("."+lower(key.Group), "."+lower(suffix))
 	})
 }
 

@@ -53,8 +53,8 @@ type Server struct {
 func New(c Config) *Server {
 	s := &Server{cfg: c, zone: zone{
 		origin: lower(dns.Fqdn(c.Suffix)), ttl: uint32(c.TTL / time.Second),
-		defaultGroup: c.DefaultGroup, lowerGroup: lower(c.DefaultGroup),
-		index: index{namespace: c.Namespace},
+		defaultGroup: c.DefaultGroup,
+		index:        index{namespace: c.Namespace, defaultGroup: lower(c.DefaultGroup)},
 	}}
 	s.node.Store(&Node{Ready: func() bool { return false }})
 	if c.Forward {

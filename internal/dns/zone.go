@@ -8,10 +8,10 @@ import (
 
 // zone answers for the names below the domain suffix.
 type zone struct {
-	origin                   string // in lower case, with the final dot
-	defaultGroup, lowerGroup string
-	ttl                      uint32
-	index                    index
+	origin       string // in lower case, with the final dot
+	defaultGroup string
+	ttl          uint32
+	index        index
 }
 
 // The sizes of records with a compressed name.
