@@ -19,13 +19,13 @@ import (
 //     override);
 //   - edits that remove registered metadata keys (2.0 cannot), so a PUT or PATCH includes them all;
 //   - registering an unhealthy instance as healthy (1.x keeps the flag until the next beat);
-//   - edits to an instance of a connection (a standby may be registered when that ends);
+//   - edits to an address that a connection has registered (a standby may take it over later);
 //   - services without metadata (only 1.x protects those), so each service starts with some;
 //   - removing a service that has instances, and weights between 0 and 0.01.
 func TestDataModelsAgree(t *testing.T) {
 	randtest.Check(t, func(t *rapid.T) {
 		v1, v2 := newWorld(V1), newWorld(V2)
-		c := commonSubset{world: v1, edited: map[naming.Addr]bool{}}
+		c := commonSubset{world: v1, edited: map[naming.Addr]bool{}, connected: map[naming.Addr]bool{}}
 		both := func(cmd naming.Command) {
 			a, b := v1.step(cmd), v2.step(cmd)
 			if (a.Err == nil) != (b.Err == nil) {
@@ -96,7 +96,7 @@ func readersAgree(t *rapid.T, a, b *naming.View) {
 // commonSubset restricts commands to those that mean the same in both data models.
 type commonSubset struct {
 	*world
-	edited map[naming.Addr]bool
+	edited, connected map[naming.Addr]bool
 }
 
 // at returns the instances at an address.
@@ -119,6 +119,9 @@ func (c *commonSubset) adapt(cmd naming.Command) []naming.Command {
 		if c.edited[x.Instance.Addr()] {
 			return nil
 		}
+		if x.Instance.Client != nil {
+			c.connected[x.Instance.Addr()] = true
+		}
 		for _, in := range c.at(x.Instance.Addr()) {
 			if in.Ephemeral == x.Instance.Ephemeral {
 				x.Instance.Healthy = in.Healthy
@@ -130,7 +133,7 @@ func (c *commonSubset) adapt(cmd naming.Command) []naming.Command {
 		}
 	case naming.Update:
 		at := c.at(x.Addr)
-		if len(at) != 1 || at[0].Client != nil {
+		if len(at) != 1 || c.connected[x.Addr] {
 			return nil
 		}
 		x.Override.Metadata = at[0].Metadata.Merge(x.Override.Metadata)
@@ -138,7 +141,7 @@ func (c *commonSubset) adapt(cmd naming.Command) []naming.Command {
 		return []naming.Command{x}
 	case naming.Patch:
 		at := c.at(x.Addr)
-		if len(at) != 1 || at[0].Client != nil {
+		if len(at) != 1 || c.connected[x.Addr] {
 			return nil
 		}
 		if x.Metadata != nil {
@@ -171,14 +174,14 @@ func (c *commonSubset) adaptEdit(x naming.EditMetadata) []naming.Command {
 	all := len(x.Targets) == 0
 	if all {
 		for _, in := range c.view().Instances {
-			if len(c.at(in.Addr())) > 1 || in.Client != nil {
+			if len(c.at(in.Addr())) > 1 || c.connected[in.Addr()] {
 				return nil
 			}
 			c.edited[in.Addr()] = true
 		}
 		return []naming.Command{x}
 	}
-	x.Targets = slices.DeleteFunc(x.Targets, func(a naming.Addr) bool { return len(c.at(a)) != 1 || c.at(a)[0].Client != nil })
+	x.Targets = slices.DeleteFunc(x.Targets, func(a naming.Addr) bool { return len(c.at(a)) != 1 || c.connected[a] })
 	if len(x.Targets) == 0 {
 		return nil
 	}
