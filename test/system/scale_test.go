@@ -51,7 +51,7 @@ func TestNewServicesDoNotSlowDown(t *testing.T) {
 	tier.Full(t)
 	server := proctest.Start(t, t.TempDir())
 	c := newClient(t, server.Addr)
-	all := bench.Fleet{Services: 100_000, Instances: 1, Prefix: "new"}
+	all := bench.Fleet{Services: 100_000, Instances: 1, Prefix: "new", LongTTL: true}
 	tenth := all.Size() / 10
 	used := []float64{c.cpuTime()}
 	for step := range 10 {
