@@ -83,7 +83,7 @@ echo 'greeting: hello' >orders.yaml
 echo 'greeting: bye' >other.yaml
 for server in $proxy 10.0.0.2:8848; do
     run login
-    for command in ready members doctor events actors 'bridge status' 'upgrade status' 'service list' 'config list' 'config rollout list' 'config gray list orders.yaml'; do
+    for command in ready members doctor events actors 'bridge status' 'upgrade status' 'service list' 'config list' 'config rollout list'; do
         read -ra words <<<"$command"
         run "${words[@]}"
     done
@@ -91,6 +91,7 @@ for server in $proxy 10.0.0.2:8848; do
     run config put orders.yaml orders.yaml
     run config get orders.yaml
     run config history orders.yaml
+    run config gray list orders.yaml
     run config propose orders.yaml other.yaml --reason test
     run config rollout reject "$(rollout)" --reason test
     run config pull "pulled-$server"
