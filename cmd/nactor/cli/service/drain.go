@@ -57,7 +57,7 @@ and the command exits with 8 if --keep is over a minute. After a rollback to 1.x
 to Java Nacos, earlier drains are no longer kept either.
 
 If a service's other instances go offline during the drain, for example through a second
-drain, the command brings the host back online in all its services, and exits with 1.
+drain, the command brings back all instances that it took offline, and exits with 1.
 
 ` + hostJSON + `
 
