@@ -59,8 +59,6 @@ type Config struct {
 	// The remaining fields are for cluster mode.
 
 	Peers Peers // nil if standalone
-	// Namespaces returns the created namespaces.
-	Namespaces func() []naming.Namespace
 	// Arriving reports whether a message from a node is arriving slowly. It may be nil.
 	Arriving func(from string) bool
 	MinAcks  int // other nodes that must have a change before it is acknowledged
@@ -135,7 +133,6 @@ func NewServices(cfg Config) *Services {
 	})
 	s.Querier = query.New(query.Config{
 		Self: cfg.Self, Services: s.Host, Views: cfg.Views, Registry: s.Router, Nodes: s.nodes, Owner: s.Owner, Send: send,
-		Namespaces: cfg.Namespaces,
 	})
 	if standalone {
 		process := cfg.Self + "-" + strconv.FormatInt(cfg.Wall.UnixNano(), 36) // a snapshot has connections of earlier runs

@@ -55,14 +55,14 @@ func TestLastSeen(t *testing.T) {
 
 // Node c starts beside a and b, and has no version in common with b. All agree that it is excluded.
 func TestIncompatibleProtocols(t *testing.T) {
-	const first, v070, v080, later = "", "5-7", "5-8", "1001-1002"
+	const first, v080, v090, later = "", "5-8", "8-9", "1001-1002"
 	current := protocol.Supported().String()
-	advice := ":1 runs a release before 0.8.0: upgrade through 0.8.0, or restart all nodes at once with the new release"
+	advice := ":1 runs a release before 0.9.0: upgrade through 0.9.0, or restart all nodes at once with the new release"
 	for _, tt := range []struct{ a, b, c, ending string }{
-		{current, current, v070, ". c" + advice},
+		{current, current, v080, ". c" + advice},
 		{current, current, first, ". c" + advice},
-		{v080, current, v070, ". c" + advice},
-		{v080, v070, current, ". b" + advice},
+		{v090, current, v080, ". c" + advice},
+		{v090, v080, current, ". b" + advice},
 		{current, current, later, "Run a release on c:1 that supports one of the other nodes' versions"},
 	} {
 		all := []*Member{

@@ -54,7 +54,6 @@ type Member struct {
 	Remote         bool
 	RoundTrip      time.Duration // from this node; 0 if unknown
 	Stale          bool          // it may serve discovery without the latest persistent changes
-	MissesNewPorts bool          // its release does not apply the drain of a host to new ports
 	Removed        bool          // it was removed permanently, but is still in the member list
 }
 

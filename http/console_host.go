@@ -58,7 +58,7 @@ func (r *request) showHost() error {
 		CanKeep        bool                    `json:"canKeep"`
 		CannotKeep     string                  `json:"cannotKeep,omitempty"`
 		CoversNewPorts bool                    `json:"coversNewPorts"`
-	}{list, absent, r.s.cfg.In1XMode(), !r.readsAll(), stale, down, cannotKeep == "", cannotKeep, r.s.coversNewPorts()})
+	}{list, absent, r.s.cfg.In1XMode(), !r.readsAll(), stale, down, cannotKeep == "", cannotKeep, cannotKeep == ""})
 }
 
 // laggingNodes returns the addresses of the nodes that may serve discovery without seeing a drain.

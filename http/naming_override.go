@@ -1,7 +1,6 @@
 package http
 
 import (
-	"slices"
 	"time"
 
 	"nactor/internal/adminapi"
@@ -46,11 +45,6 @@ func (s *Server) cannotKeep() string {
 		return "a drain cannot be kept in 1.x mode"
 	}
 	return ""
-}
-
-// coversNewPorts reports whether all nodes would apply the drain of a host to its new ports.
-func (s *Server) coversNewPorts() bool {
-	return !s.cfg.In1XMode() && !slices.ContainsFunc(s.members(), func(m Member) bool { return m.MissesNewPorts })
 }
 
 // keptDrains returns the drains of a service that are kept while their instances are gone.

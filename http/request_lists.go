@@ -66,7 +66,7 @@ func mapSlice[T, R any](list []T, f func(T) R) []R {
 // Nacos's responses have no field that could say so.
 func untruncated[T any](list T, coverage naming.Coverage) (T, error) {
 	if coverage == naming.Truncated {
-		return list, errdefs.Unavailable("another node has returned only a part of this list, because it is slow or runs an older release: " +
+		return list, errdefs.Unavailable("another node has returned only a part of this list, because it is slow or the list is too long: " +
 			"retry later, or narrow the request")
 	}
 	return list, nil

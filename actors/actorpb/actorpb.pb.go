@@ -11,11 +11,12 @@
 package actorpb
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -2249,7 +2250,7 @@ type Patch struct {
 	Healthy       *bool                  `protobuf:"varint,6,opt,name=healthy,proto3,oneof" json:"healthy,omitempty"`
 	Guesses       []string               `protobuf:"bytes,7,rep,name=guesses,proto3" json:"guesses,omitempty"`
 	KeptUntil     int64                  `protobuf:"varint,8,opt,name=kept_until,json=keptUntil,proto3" json:"kept_until,omitempty"`
-	WholeHost     bool                   `protobuf:"varint,9,opt,name=whole_host,json=wholeHost,proto3" json:"whole_host,omitempty"` // an owner of 0.8.0 drains only the address
+	WholeHost     bool                   `protobuf:"varint,9,opt,name=whole_host,json=wholeHost,proto3" json:"whole_host,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3411,7 +3412,7 @@ type ConfigListenersAnswer struct {
 	Listeners     []*ConfigListener      `protobuf:"bytes,2,rep,name=listeners,proto3" json:"listeners,omitempty"`
 	Processes     bool                   `protobuf:"varint,3,opt,name=processes,proto3" json:"processes,omitempty"` // as in the query
 	Exits         []*ConfigExit          `protobuf:"bytes,4,rep,name=exits,proto3" json:"exits,omitempty"`
-	Truncated     *bool                  `protobuf:"varint,5,opt,name=truncated,proto3,oneof" json:"truncated,omitempty"` // absent before 0.9.0, which returns at most 10,000 listeners
+	Truncated     *bool                  `protobuf:"varint,5,opt,name=truncated,proto3,oneof" json:"truncated,omitempty"` // always set: without it, 0.9.0 takes a long list as cut
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4711,7 +4712,7 @@ type SubscribersQuery struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Like  *Key                   `protobuf:"bytes,2,opt,name=like,proto3" json:"like,omitempty"`
-	// Since 0.9.0; see naming.SubscriptionFilter. A node without them finds nothing for an empty namespace.
+	// See naming.SubscriptionFilter.
 	Exact         bool     `protobuf:"varint,3,opt,name=exact,proto3" json:"exact,omitempty"`
 	Clients       []string `protobuf:"bytes,4,rep,name=clients,proto3" json:"clients,omitempty"`
 	Udp           bool     `protobuf:"varint,5,opt,name=udp,proto3" json:"udp,omitempty"`
@@ -4812,8 +4813,8 @@ type SubscribersAnswer struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
 	Subscriptions []*Subscription        `protobuf:"bytes,2,rep,name=subscriptions,proto3" json:"subscriptions,omitempty"`
-	// The partition at which to go on, or 0 at the end. It is absent before 0.9.0: such a node has
-	// applied only "like", and returns at most 10,000.
+	// The partition at which to go on, or 0 at the end. It is always set: without it, 0.9.0 queries
+	// each namespace again.
 	Next          *uint32  `protobuf:"varint,3,opt,name=next,proto3,oneof" json:"next,omitempty"`
 	Hosts         []string `protobuf:"bytes,4,rep,name=hosts,proto3" json:"hosts,omitempty"`
 	unknownFields protoimpl.UnknownFields

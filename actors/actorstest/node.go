@@ -62,9 +62,6 @@ func Start(t testing.TB, cfg actors.Config, send Send) *Node {
 	if cfg.Store == nil {
 		cfg.Store = store{n}
 	}
-	if cfg.Namespaces == nil {
-		cfg.Namespaces = func() []naming.Namespace { return nil }
-	}
 	if send != nil {
 		cfg.Peers = send
 	}

@@ -17,9 +17,6 @@ import (
 // Inbox is the inbox for queries and their responses.
 const Inbox = "ask"
 
-// OldMaxResults is where a node of release 0.8.0 truncates subscriptions and config listeners.
-const OldMaxResults = 10_000
-
 // Config holds the dependencies of a [Querier].
 type Config struct {
 	Self     string
@@ -29,8 +26,6 @@ type Config struct {
 	Nodes    func() []string // ids of the other nodes
 	Owner    func(naming.Key) string
 	Send     func(to, inbox string, message proto.Message)
-	// Namespaces returns the created namespaces.
-	Namespaces func() []naming.Namespace
 }
 
 // Querier sends queries to the other nodes and responds to theirs.

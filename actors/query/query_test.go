@@ -350,27 +350,19 @@ func TestPassWebhookEvents(t *testing.T) {
 	})
 }
 
-// Another node's subscriptions arrive whole, however many it has. A node of release 0.8.0 filters only
-// by the pattern, and what it may have cut is reported.
+// Another node's subscriptions arrive whole, however many it has.
 func TestManySubscriptionsOfAnotherNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const services, clients = 120, 100
 		var a, b *actorstest.Node
-		old := false
 		b = actorstest.Start(t, actors.Config{}, func(_, inbox string, m proto.Message) {
 			if answer, ok := m.(*actorpb.SubscribersAnswer); ok {
 				a.Inboxes(nil)[inbox]("b", answer)
 			}
 		})
 		a = startWithPeer(t, actors.Config{}, func(m proto.Message) proto.Message {
-			q := m.(*actorpb.SubscribersQuery)
-			if !old {
-				b.Inboxes(nil)[query.Inbox]("a", q)
-				return nil
-			}
-			list, _ := b.Views.Subscriptions(naming.SubscriptionFilter{}, 0, services*clients)
-			list = slices.DeleteFunc(list, func(s naming.Subscription) bool { return !s.Key.Like(q.Like.Naming()) })
-			return actorpb.FromSubscriptions(q.Id, list[:min(len(list), query.OldMaxResults)])
+			b.Inboxes(nil)[query.Inbox]("a", m)
+			return nil
 		})
 		a.SetTopology(actorstest.OwnedBy("a", "b"))
 		keyOf := func(i int) naming.Key { return naming.Key{Namespace: "public", Group: "g", Name: fmt.Sprint("s", i)} }
@@ -378,45 +370,23 @@ func TestManySubscriptionsOfAnotherNode(t *testing.T) {
 			addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, byte(i % clients)}), 1)
 			b.Views.SubscribeConn(keyOf(i/clients), naming.Subscriber{Addr: addr, Connection: addr.String()})
 		}
-		check := func(f naming.SubscriptionFilter, want int, wantCoverage naming.Coverage) {
+		check := func(f naming.SubscriptionFilter, want int) {
 			t.Helper()
-			if got, coverage := a.Querier.Subscriptions(t.Context(), f, true); len(got) != want || coverage != wantCoverage {
-				t.Errorf("%+v, old %t: got %d with coverage %d, want %d with %d", f, old, len(got), coverage, want, wantCoverage)
+			if got, coverage := a.Querier.Subscriptions(t.Context(), f, true); len(got) != want || coverage != naming.Complete {
+				t.Errorf("%+v: got %d with coverage %d, want all %d", f, len(got), coverage, want)
 			}
 		}
-		check(naming.SubscriptionFilter{}, services*clients, naming.Complete)
-		check(naming.SubscriptionFilter{Clients: []string{"127.0.0.7"}}, services, naming.Complete)
-		check(naming.SubscriptionFilter{UDP: true}, 0, naming.Complete)
-		for _, old = range []bool{false, true} {
-			check(naming.SubscriptionFilter{Service: keyOf(1), Exact: true}, clients, naming.Complete)
-			if hosts, coverage := a.Querier.Hosts(t.Context(), []string{"public:g:*"}); len(hosts) != clients || hosts[10] != "127.0.0.10" || (coverage == naming.Truncated) != old {
-				t.Errorf("old %t: got the hosts %v with coverage %d", old, hosts, coverage)
-			}
-			for _, resources := range [][]string{nil, {"dev:*:*", "public:g:config/*"}} {
-				if hosts, _ := a.Querier.Hosts(t.Context(), resources); len(hosts) > 0 {
-					t.Errorf("old %t: %v reveal the hosts %v", old, resources, hosts)
-				}
-			}
+		check(naming.SubscriptionFilter{}, services*clients)
+		check(naming.SubscriptionFilter{Clients: []string{"127.0.0.7"}}, services)
+		check(naming.SubscriptionFilter{UDP: true}, 0)
+		check(naming.SubscriptionFilter{Service: keyOf(1), Exact: true}, clients)
+		if hosts, coverage := a.Querier.Hosts(t.Context(), []string{"public:g:*"}); len(hosts) != clients || hosts[10] != "127.0.0.10" || coverage != naming.Complete {
+			t.Errorf("got the hosts %v with coverage %d", hosts, coverage)
 		}
-		check(naming.SubscriptionFilter{}, query.OldMaxResults, naming.Truncated)
-	})
-}
-
-// A node of release 0.8.0 is also queried for the created namespaces that have no services.
-func TestOldNodesSubscribersInEmptyNamespace(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		want := []naming.Subscription{{Key: service(1), Addr: netip.MustParseAddrPort("127.0.0.2:1")}}
-		created := func() []naming.Namespace { return []naming.Namespace{{ID: service(1).Namespace}} }
-		n := startWithPeer(t, actors.Config{Namespaces: created}, func(m proto.Message) proto.Message {
-			q := m.(*actorpb.SubscribersQuery)
-			if q.Like.Naming().Namespace != service(1).Namespace {
-				return actorpb.FromSubscriptions(q.Id, nil)
+		for _, resources := range [][]string{nil, {"dev:*:*", "public:g:config/*"}} {
+			if hosts, _ := a.Querier.Hosts(t.Context(), resources); len(hosts) > 0 {
+				t.Errorf("%v reveal the hosts %v", resources, hosts)
 			}
-			return actorpb.FromSubscriptions(q.Id, want)
-		})
-		n.SetTopology(actorstest.OwnedBy("a", "b"))
-		if got, coverage := n.Querier.Subscriptions(t.Context(), naming.SubscriptionFilter{}, true); !slices.Equal(got, want) || coverage != naming.Complete {
-			t.Errorf("got %v with coverage %d, want %v", got, coverage, want)
 		}
 	})
 }

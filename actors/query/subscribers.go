@@ -3,7 +3,6 @@ package query
 import (
 	"context"
 	"math"
-	"slices"
 	"sync"
 
 	"google.golang.org/protobuf/proto"
@@ -15,9 +14,8 @@ import (
 
 var _ naming.SubscriberFinder = (*Querier)(nil)
 
-// subscriptionsPage is about how many subscriptions one message has. It is not less than OldMaxResults,
-// because a node of release 0.8.0 reads only the first page.
-const subscriptionsPage = OldMaxResults
+// subscriptionsPage is about how many subscriptions one message has.
+const subscriptionsPage = 10_000
 
 // Subscriptions implements [naming.SubscriberFinder].
 func (a *Querier) Subscriptions(ctx context.Context, f naming.SubscriptionFilter, clusterWide bool) ([]naming.Subscription, naming.Coverage) {
@@ -31,26 +29,16 @@ func (a *Querier) Subscriptions(ctx context.Context, f naming.SubscriptionFilter
 
 // Hosts implements [naming.SubscriberFinder].
 func (a *Querier) Hosts(ctx context.Context, resources []string) ([]string, naming.Coverage) {
-	counts := auth.ServiceFilter(resources)
-	remote, coverage := fromPeers(a, func(node string) (hosts []string, _ naming.Coverage) {
+	remote, coverage := fromPeers(a, func(node string) ([]string, naming.Coverage) {
 		m, err := One[*actorpb.SubscribersAnswer](ctx, a, node, func(id uint64) proto.Message {
 			return &actorpb.SubscribersQuery{Id: id, Like: &actorpb.Key{}, Hosts: true, Resources: resources}
 		})
 		if err != nil {
 			return nil, naming.NodeSilent
 		}
-		if m.Next != nil {
-			return m.Hosts, naming.Complete
-		}
-		list, coverage := a.subscriptionsAtOldNode(ctx, node, naming.SubscriptionFilter{}, m)
-		for _, s := range list {
-			if counts == nil || counts(s.Key) {
-				hosts = append(hosts, s.Host())
-			}
-		}
-		return hosts, coverage
+		return m.Hosts, naming.Complete
 	})
-	return a.cfg.Views.Hosts(remote, counts), coverage
+	return a.cfg.Views.Hosts(remote, auth.ServiceFilter(resources)), coverage
 }
 
 // MayHaveUDPSubscribers reports whether any node has one, or too many subscribers to tell.
@@ -87,9 +75,6 @@ func (a *Querier) subscriptionsAt(ctx context.Context, node string, f naming.Sub
 	if err != nil {
 		return nil, naming.NodeSilent
 	}
-	if m.Next == nil {
-		return a.subscriptionsAtOldNode(ctx, node, f, m)
-	}
 	list := m.Naming()
 	for m.GetNext() != 0 {
 		m, err = a.subscriptionsPage(ctx, node, f, m.GetNext())
@@ -99,39 +84,6 @@ func (a *Querier) subscriptionsAt(ctx context.Context, node string, f naming.Sub
 		list = append(list, m.Naming()...)
 	}
 	return list, naming.Complete
-}
-
-// subscriptionsAtOldNode completes the first response of a node of release 0.8.0. Such a node searches
-// one namespace at a time, and knows no filter but the pattern.
-func (a *Querier) subscriptionsAtOldNode(
-	ctx context.Context, node string, f naming.SubscriptionFilter, first *actorpb.SubscribersAnswer,
-) (list []naming.Subscription, coverage naming.Coverage) {
-	matches := f.SubscriberMatcher()
-	add := func(m *actorpb.SubscribersAnswer) {
-		list = append(list, slices.DeleteFunc(m.Naming(), func(s naming.Subscription) bool {
-			return !f.MatchesService(s.Key) || !matches(s.Subscriber)
-		})...)
-		if len(m.Subscriptions) >= OldMaxResults {
-			coverage = naming.Truncated
-		}
-	}
-	if f.Service.Namespace != "" {
-		add(first)
-		return list, coverage
-	}
-	namespaces := append(a.cfg.Views.Namespaces(), naming.DefaultNamespace)
-	for _, created := range a.cfg.Namespaces() { // a client may subscribe before any service exists
-		namespaces = append(namespaces, created.ID)
-	}
-	slices.Sort(namespaces)
-	for _, namespace := range slices.Compact(namespaces) {
-		m, err := a.subscriptionsPage(ctx, node, naming.SubscriptionFilter{Service: naming.Key{Namespace: namespace}}, 0)
-		if err != nil {
-			return list, naming.Truncated
-		}
-		add(m)
-	}
-	return list, coverage
 }
 
 // subscribers lists the subscribers of this node.

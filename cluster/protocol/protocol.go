@@ -4,10 +4,8 @@
 //
 // # Version history
 //
-//	1-7  no longer supported
-//	8    0.8.0: a node acknowledges a raft request while it arrives, and announces revocations of config listeners;
-//	     an owner keeps a drain until its deadline
-//	9    0.9.0: the drain of a host covers its new ports
+//	1-8  no longer supported
+//	9    0.9.0 and 0.10.0
 //
 // # Adding or changing a message
 //
@@ -37,13 +35,10 @@ import (
 
 // spoken is the range of versions that this binary supports. Tests simulate a later release by
 // overriding it: go build -ldflags '-X nactor/cluster/protocol.spoken=10-11'.
-var spoken = "8-9"
-
-// DrainsHosts is the version from which a node applies the drain of a host to the host's new ports.
-const DrainsHosts = 9
+var spoken = "9-9"
 
 // OldestRelease is the oldest release that has a version in common with this binary.
-const OldestRelease = "0.8.0"
+const OldestRelease = "0.9.0"
 
 // Supported returns the versions that this binary supports.
 func Supported() Range { return Parse(spoken) }

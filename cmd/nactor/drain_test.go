@@ -73,7 +73,6 @@ func TestDrain(t *testing.T) {
 	hasStaleNode := rewriting(`"filtered"`, `"staleNodes":["127.0.0.9:8848"],$0`)
 	hasDownNode := rewriting(`"filtered"`, `"downNodes":["127.0.0.9:8848"],$0`)
 	in1XMode := rewriting(`"in1xMode":false(.*)"canKeep":true`, `"in1xMode":true$1"canKeep":false,"cannotKeep":"not in 1.x mode"`)
-	hasOlderNode := rewriting(`"coversNewPorts":true`, `"coversNewPorts":false`)
 
 	for _, step := range []struct {
 		server, line string
@@ -87,7 +86,6 @@ func TestDrain(t *testing.T) {
 		{addr, "drain 127.0.0.5 --namespace=", exit.OK, "pass --keep 1m", "solo"},
 		{addr, "undrain 127.0.0.5 -n public", exit.OK, "available in all its services", "cart orders solo"},
 		{in1XMode, "drain 127.0.0.5 -n public --keep 1m", exit.OK, "online as soon as it registers again", "solo"},
-		{hasOlderNode, "drain 127.0.0.5 -n public", exit.OK, "New ports of the host are not covered", "solo"},
 		{hasDownNode, "drain 127.0.0.5 -n public", exit.OK, "Unreachable nodes: 127.0.0.9:8848", "solo"},
 		{hasDownNode, "drain 127.0.0.5 -n public --json", exit.OK, `"downNodes":["127.0.0.9:8848"]`, "solo"},
 		{hasStaleNode, "drain 127.0.0.5 -n public", exit.Partial, "the clients of 127.0.0.9:8848 may not see", "solo"},

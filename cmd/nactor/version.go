@@ -17,7 +17,7 @@ import (
 // The Makefile overrides both through the linker. The defaults serve a plain go build.
 var (
 	// A test checks that this matches the VERSION file.
-	version = "0.9.0"
+	version = "0.10.0"
 	// git archive substitutes the commit here; see .gitattributes. Do not add trailing comments to
 	// these lines: the substitution would misalign them and fail the gofmt check.
 	revision = "$Format:%H$"

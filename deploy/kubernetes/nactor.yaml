@@ -114,7 +114,7 @@ spec:
                   matchLabels: {app: nactor}
       containers:
         - name: nactor
-          image: "nactor:0.9.0"
+          image: "nactor:0.10.0"
           imagePullPolicy: IfNotPresent
           env:
             - {name: MODE, value: cluster}

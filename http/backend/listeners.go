@@ -54,14 +54,6 @@ func (l configListeners) respond(_ context.Context, q *actorpb.ConfigListenersQu
 // maxListeners limits the size of a message. A node has fewer connections, unless their limits were raised.
 const maxListeners = 100_000
 
-// truncated reports whether a node may have more listeners than it has returned.
-func truncated(m *actorpb.ConfigListenersAnswer) bool {
-	if m.Truncated == nil {
-		return len(m.Listeners) >= query.OldMaxResults
-	}
-	return *m.Truncated
-}
-
 func keyOf(l *actorpb.ConfigListener) configs.Key {
 	return configs.Key{Namespace: l.GetNamespace(), Group: l.GetGroup(), DataID: l.GetDataId()}
 }
@@ -74,7 +66,7 @@ func (l configListeners) queryPeers(ctx context.Context, filter *actorpb.ConfigL
 		for _, x := range m.Listeners {
 			add(x)
 		}
-		if truncated(m) {
+		if m.GetTruncated() {
 			coverage = naming.Truncated
 		}
 	})

@@ -10,7 +10,6 @@ import (
 
 	"nactor/cluster"
 	"nactor/cluster/members"
-	"nactor/cluster/protocol"
 	"nactor/cluster/raftpeers"
 	"nactor/http"
 	"nactor/internal/errdefs"
@@ -227,7 +226,6 @@ func nactorMember(m *cluster.Member) http.Member {
 		LastRefresh:    seen,
 		ReadyToUpgrade: ready,
 		Remote:         m.Remote,
-		MissesNewPorts: m.Protocols.Last < protocol.DrainsHosts,
 		GRPC:           !switchover.Is1X(m.Version),
 	}
 }

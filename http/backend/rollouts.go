@@ -41,7 +41,7 @@ func (c RolloutCluster) Listeners(ctx context.Context, k configs.Key) (all rollo
 		for _, e := range m.Exits {
 			all.Exits = append(all.Exits, center.Exit{IP: e.Ip, MD5: e.Md5, Log: e.Log, Seq: e.Seq})
 		}
-		if truncated(m) {
+		if m.GetTruncated() {
 			all.Silent = append(all.Silent, c.AddrOf(node))
 		}
 	})

@@ -18,7 +18,7 @@ type Filter struct {
 	Since, Until time.Time // inclusive, exclusive
 	Resource               // with both Service and DataID, either matches
 	IP           string    // of an instance, a caller, a node, or a client that a delivery or an overload names
-	PartOfIP     bool      // IP may be any part of such an address. A node of 0.8.0 ignores this, and finds nothing
+	PartOfIP     bool      // IP may be any part of such an address
 	User         string
 	Parts        Parts
 	Kinds        []Kind  // or families

@@ -68,7 +68,7 @@ func (o outcome) String() string {
 	return name + "ok"
 }
 
-// notThisHost is the text by which a node, also of 0.8.0, recognizes [errLoopback] from another node.
+// notThisHost is the text by which a node recognizes [errLoopback] from another node.
 const notThisHost = "instances on this server's host are checked only with nactor.check.this-host=true"
 
 var (

@@ -45,8 +45,8 @@ func (t *Tracker) askPeers(ctx context.Context, all bool) map[string][]byte {
 		p := cmp.Or(t.peers[node.Address], &peer{})
 		t.peers[node.Address] = p
 		wg.Go(func() {
-			query, _ := json.Marshal(request{Version: p.version, All: all, Delta: true}) // cannot fail
-			responses[i], _ = node.Ask(ctx, query)                                       // the node is reported as missing
+			query, _ := json.Marshal(request{Version: p.version, All: all}) // cannot fail
+			responses[i], _ = node.Ask(ctx, query)                          // the node is reported as missing
 		})
 	}
 	wg.Wait()

@@ -28,7 +28,6 @@ type report struct {
 type request struct {
 	Version uint64 `json:"version"` // that the requester has
 	All     bool   `json:"all"`     // include the losses that are no longer reported
-	Delta   bool   `json:"delta"`   // always true, because 0.8.0 sends no delta without it
 }
 
 // response is the answer to a [request].

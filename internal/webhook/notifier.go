@@ -1,7 +1,6 @@
 package webhook
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -136,9 +135,6 @@ func (n *Notifier) Run(ctx context.Context) {
 	n.client.CloseIdleConnections()
 }
 
-// batchMarks are the characters of which 0.8.0 puts one before the JSON of a batch.
-const batchMarks = "+^"
-
 // pass gives this node's events to all nodes. The first that accepts them sends them.
 func (n *Notifier) pass(ctx context.Context) { n.passBatch(ctx, n.nextBatch()) }
 
@@ -180,7 +176,7 @@ func (n *Notifier) available(r events.Resource) bool {
 // Receive takes the events of another node, and reports whether it has accepted them.
 func (n *Notifier) Receive(encoded []byte) bool {
 	var b batch
-	if json.Unmarshal(bytes.TrimLeft(encoded, batchMarks), &b) != nil {
+	if json.Unmarshal(encoded, &b) != nil {
 		return false
 	}
 	// A starting node may not know the namespaces yet. It watches the outages, but leaves the sending to the next.

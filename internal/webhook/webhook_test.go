@@ -258,17 +258,6 @@ func TestOverload(t *testing.T) {
 	})
 }
 
-// A node of 0.8.0 puts a mark before its batches.
-func TestReceivesMarkedBatch(t *testing.T) {
-	for _, mark := range []string{"+", "^"} {
-		synctest.Test(t, func(t *testing.T) {
-			r := newRig(t, Target{Format: JSON})
-			r.nodes[0].Receive([]byte(mark + `{"Events":[{"kind":"config.published","dataId":"a"}]}`))
-			r.expect(settle, "0: config.published a")
-		})
-	}
-}
-
 func TestOutages(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t, Target{Format: JSON})

@@ -296,16 +296,6 @@ func isRecent(path string) (bool, error) {
 	return err == nil && time.Since(info.ModTime()) < maxAge, err
 }
 
-// Touch marks the files of a standalone server as current, unless they are too old to restore.
-func Touch(dir string) {
-	for _, name := range []string{InstancesFile, ChangesFile} {
-		path, now := filepath.Join(dir, name), time.Now()
-		if recent, _ := isRecent(path); recent {
-			_ = os.Chtimes(path, now, now) // it matters only if the server is killed while it starts
-		}
-	}
-}
-
 // Install makes a snapshot all that the next start of the stopped server in dir restores.
 func Install(dir string, clustered bool, snapshot []byte) error {
 	s := Files{Dir: dir, Clustered: clustered}

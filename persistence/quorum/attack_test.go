@@ -29,7 +29,7 @@ type rogueStream struct{ stream }
 func (s rogueStream) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	c, err := s.stream.Dial(to, timeout)
 	if err == nil {
-		_, err = c.Write([]byte{'R'})
+		_, err = c.Write([]byte{'A'})
 	}
 	return c, err
 }
@@ -147,13 +147,13 @@ func TestGarbageOnThePort(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		huge := func(n uint32) []byte { return binary.BigEndian.AppendUint32(nil, n) }
 		for _, b := range [][]byte{
-			{}, {0}, {'X', 1, 2}, {'R'}, {'F'}, []byte("GET / HTTP/1.1\r\n\r\n"),
-			{'R', 255, 255, 255},
-			append([]byte{'R', 0, 0xdf}, huge(math.MaxUint32)...),                                                       // a map of 2³² fields
-			append(append([]byte{'R', 0, 0x81, 0xa7}, "Entries"...), append([]byte{0xdd}, huge(math.MaxUint32)...)...),  // an array of 2³² entries
-			append(append([]byte{'R', 0, 0x81, 0xa6}, "Leader"...), append([]byte{0xc6}, huge(math.MaxUint32-1)...)...), // 4 GiB of bytes
-			append(append([]byte{'R', 0, 0x81, 0xa6}, "Leader"...), append([]byte{0xdb}, huge(math.MaxInt32)...)...),
-			append(append([]byte{'R', 2, 0x81, 0xa4}, "Size"...), append([]byte{0xd3}, bytes.Repeat([]byte{0x7f}, 8)...)...),
+			{}, {0}, {'X', 1, 2}, {'A'}, {'F'}, []byte("GET / HTTP/1.1\r\n\r\n"),
+			{'A', 255, 255, 255},
+			append([]byte{'A', 0, 0xdf}, huge(math.MaxUint32)...),                                                       // a map of 2³² fields
+			append(append([]byte{'A', 0, 0x81, 0xa7}, "Entries"...), append([]byte{0xdd}, huge(math.MaxUint32)...)...),  // an array of 2³² entries
+			append(append([]byte{'A', 0, 0x81, 0xa6}, "Leader"...), append([]byte{0xc6}, huge(math.MaxUint32-1)...)...), // 4 GiB of bytes
+			append(append([]byte{'A', 0, 0x81, 0xa6}, "Leader"...), append([]byte{0xdb}, huge(math.MaxInt32)...)...),
+			append(append([]byte{'A', 2, 0x81, 0xa4}, "Size"...), append([]byte{0xd3}, bytes.Repeat([]byte{0x7f}, 8)...)...),
 			append([]byte{'F'}, append(huge(math.MaxUint32), 0, 0, 0, 0)...),
 			append([]byte{'F'}, append(huge(8<<20), 1, 2, 3, 4, 5, 6)...),
 			append([]byte{'F'}, append(huge(3), 0, 0, 0, 0, 1, 1, 1)...),
@@ -166,7 +166,7 @@ func TestGarbageOnThePort(t *testing.T) {
 			for i := range b {
 				b[i] = byte(rng.Uint32())
 			}
-			b[0] = []byte{'R', 'F'}[rng.IntN(2)]
+			b[0] = []byte{'A', 'F'}[rng.IntN(2)]
 			if len(b) > 1 && rng.IntN(2) == 0 {
 				b[1] = byte(rng.IntN(6))
 			}
@@ -185,7 +185,7 @@ func TestGarbageOnThePort(t *testing.T) {
 				t.Fatal(err)
 			}
 			open = append(open, conn)
-			_, _ = conn.Write([][]byte{{}, {'R'}, {'R', 0}, {'F', 0}}[i%4])
+			_, _ = conn.Write([][]byte{{}, {'A'}, {'A', 0}, {'F', 0}}[i%4])
 		}
 		other := c.follower()
 		other.crash(t)

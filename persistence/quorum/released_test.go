@@ -31,6 +31,7 @@ func TestReleasedMembers(t *testing.T) {
 		"7681234-cluster": 13,
 		"b5bace6-cluster": 13,
 		"7a808ec-cluster": 13,
+		"a572972-cluster": 15,
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))

@@ -46,6 +46,8 @@ func TestReleasedRecords(t *testing.T) {
 		"b5bace6-cluster":       counts(11, 35, 18, 101),
 		"7a808ec-standalone":    counts(11, 35, 18, 84),
 		"7a808ec-cluster":       counts(11, 35, 18, 101),
+		"a572972-standalone":    counts(11, 36, 20, 84),
+		"a572972-cluster":       counts(11, 36, 20, 103),
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))

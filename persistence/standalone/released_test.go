@@ -18,6 +18,7 @@ func TestReleasedHomes(t *testing.T) {
 		"7681234-standalone": 13,
 		"b5bace6-standalone": 13,
 		"7a808ec-standalone": 13,
+		"a572972-standalone": 15,
 	} {
 		t.Run(fixture, func(t *testing.T) {
 			dirs, err := filepath.Glob(filepath.Join(proctest.Unpack(t, fixture), "*", "data"))

@@ -8,7 +8,7 @@ import (
 
 // Raft gives each request a fixed time, which a large one exceeds on a thin link. Its sender cannot
 // see that it makes progress, because the buffers of kernels, relays and proxies hold megabytes. So on
-// a connection of kindAckedRaft, the receiver sends acks while a request is arriving. Each is one byte,
+// a connection of kindRaft, the receiver sends acks while a request is arriving. Each is one byte,
 // and all precede the response.
 const (
 	ackByte     = 0xc1 // begins no MessagePack value, and so no response
@@ -21,8 +21,7 @@ const (
 // receiverConn is an inbound raft connection. Reads and writes alternate on it.
 type receiverConn struct {
 	net.Conn
-	sendsAcks bool
-	ackDue    time.Time // zero between requests
+	ackDue time.Time // zero between requests
 }
 
 // Read implements [net.Conn].
@@ -39,7 +38,7 @@ func (c *receiverConn) Read(p []byte) (int, error) {
 	if now.Before(c.ackDue) {
 		return n, nil
 	}
-	if c.sendsAcks && !c.ackDue.IsZero() {
+	if !c.ackDue.IsZero() {
 		_, _ = c.Conn.Write([]byte{ackByte}) // the next read reports any error
 	}
 	c.ackDue = now.Add(ackInterval)
@@ -53,7 +52,7 @@ func (c *receiverConn) Write(p []byte) (int, error) {
 	return c.Conn.Write(p)
 }
 
-// senderConn is an outbound connection of kindAckedRaft. Each ack restarts the timeout of the request.
+// senderConn is an outbound connection of kindRaft. Each ack restarts the timeout of the request.
 type senderConn struct {
 	net.Conn
 	onAck    func()

@@ -26,7 +26,7 @@ func TestRequestTimesOutOnlyWithoutProgress(t *testing.T) {
 			near, far := net.Pipe()
 			defer near.Close()
 			go func() {
-				receiver := &receiverConn{Conn: far, sendsAcks: true}
+				receiver := &receiverConn{Conn: far}
 				for range tt.arriving {
 					time.Sleep(time.Second)
 					receiver.Read(make([]byte, 1))
@@ -49,7 +49,6 @@ func TestRequestTimesOutOnlyWithoutProgress(t *testing.T) {
 	}
 }
 
-// The sender is of a release that knows no acks: one would block the receiver's read.
 func TestReceiverEndsOnlyARequestThatHasStopped(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
@@ -58,7 +57,7 @@ func TestReceiverEndsOnlyARequestThatHasStopped(t *testing.T) {
 			near.Write([]byte("a"))
 			time.Sleep(time.Second)
 			near.Write([]byte("b"))
-			near.Read(make([]byte, 1))
+			io.ReadFull(near, make([]byte, 2)) // an ack, and the response
 			time.Sleep(time.Hour)
 			near.Write([]byte("c"))
 		}()

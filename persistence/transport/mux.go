@@ -15,11 +15,10 @@ import (
 
 // The first byte of a connection between members identifies its kind.
 const (
-	kindRaft      = 'R' // without acknowledgements; 0.8.0 dials it for a node that gossip has not shown
-	kindAckedRaft = 'A' // see acks.go
-	kindForward   = 'F'
-	kindRelay     = 'V' // see relay.go
-	KindGossip    = 'G' // see [Node.Gossip]
+	kindRaft    = 'A' // with acknowledgements; see acks.go
+	kindForward = 'F'
+	kindRelay   = 'V' // see relay.go
+	KindGossip  = 'G' // see [Node.Gossip]
 )
 
 // Limits on what unauthenticated peers can hold open.
@@ -152,10 +151,6 @@ func (m *mux) route(s *muxConn) error {
 	_ = s.Conn.SetReadDeadline(time.Time{})
 	s.touch()
 	s.kind, s.peeked = b[0], b[1:]
-	acked := s.kind == kindAckedRaft
-	if acked {
-		s.kind = kindRaft // they share a limit
-	}
 	if err := m.admit(s); err != nil {
 		return err
 	}
@@ -175,7 +170,7 @@ func (m *mux) route(s *muxConn) error {
 		return nil
 	}
 	select {
-	case m.accepted <- &receiverConn{Conn: s, sendsAcks: acked}:
+	case m.accepted <- &receiverConn{Conn: s}:
 		return nil
 	case <-m.closed:
 		return s.Close()
@@ -285,7 +280,7 @@ func (m *mux) Accept() (net.Conn, error) {
 
 // Dial implements [raft.StreamLayer] for raft.
 func (m *mux) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	return m.dial(to, timeout, kindAckedRaft)
+	return m.dial(to, timeout, kindRaft)
 }
 
 func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net.Conn, error) {
@@ -296,7 +291,7 @@ func (m *mux) dial(to raft.ServerAddress, timeout time.Duration, kind byte) (net
 	s := &muxConn{Conn: c, m: m, to: to}
 	s.touch() // by the handshake
 	s.idle.Store(true)
-	if kind == kindAckedRaft {
+	if kind == kindRaft {
 		s.Conn = &senderConn{Conn: c, onAck: s.touch}
 	}
 	m.mu.Lock()

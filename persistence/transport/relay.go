@@ -77,7 +77,7 @@ func (r *router) serveRelay(from net.Conn) error {
 	_ = from.SetReadDeadline(time.Time{})
 	kind := header[0]
 	addr := string(header[1:])
-	if kind != kindProbe && kind != kindRaft && kind != kindAckedRaft && kind != kindForward {
+	if kind != kindProbe && kind != kindRaft && kind != kindForward {
 		return errors.New("this kind of connection is not relayed")
 	}
 	if !r.IsMember(addr) {

@@ -53,7 +53,7 @@ func TestManifestIsCurrent(t *testing.T) {
 	}
 }
 
-// testdata/released.yaml is the manifest of 0.8.0. Kubernetes rejects a change of most of these
+// testdata/released.yaml is the manifest of 0.9.0. Kubernetes rejects a change of most of these
 // fields, and the old pods need the others during the rolling upgrade.
 func TestManifestAppliesOverReleased(t *testing.T) {
 	released, current := parse(t, read(t, "testdata/released.yaml")), parse(t, read(t, manifest))

@@ -238,13 +238,13 @@ func TestConfigsAsCode(t *testing.T) {
 		d.run("apply DIR --prune", 8, "to overwrite them\nG/new\n")
 	})
 
-	t.Run("pull-through-old-node", func(t *testing.T) {
+	t.Run("pull-without-marks", func(t *testing.T) {
 		d := newConfigDir(t, server)
 		d.publish("G", "a", "1", "")
 		d.publish("G", "b", "1", "")
 		old := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(&url.URL{Scheme: "http", Host: server})
-			r.Out.Header.Del("Nactor-Directory") // 0.8.0 ignores it
+			r.Out.Header.Del("Nactor-Directory") // as a Nacos server ignores it
 		}})
 		defer old.Close()
 		through := d

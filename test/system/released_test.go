@@ -25,6 +25,7 @@ func TestReleasedData(t *testing.T) {
 		"7681234-backup", "7681234-cluster", "7681234-standalone",
 		"b5bace6-backup", "b5bace6-cluster", "b5bace6-standalone",
 		"7a808ec-backup", "7a808ec-cluster", "7a808ec-standalone",
+		"a572972-backup", "a572972-cluster", "a572972-standalone",
 		"386d214-backup", "386d214-cluster", "386d214-standalone", "aeae40a-backup", "aeae40a-cluster", "aeae40a-standalone",
 		"2dae55d-backup", "2dae55d-cluster", "2dae55d-standalone", "04ea347-backup", "04ea347-cluster", "04ea347-standalone",
 		"new-backup", "new-cluster", "old-cluster-1x", "old-cluster-closed",

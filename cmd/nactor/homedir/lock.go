@@ -14,7 +14,6 @@ import (
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/settings"
 	"nactor/internal/sys/files"
-	"nactor/persistence/ephemeral"
 )
 
 // These files identify the server running in a home. PIDFile is locked for the life of the process,
@@ -59,7 +58,6 @@ func Acquire(dir string) (*Lock, error) {
 		f.Close()
 		return nil, exit.With(exit.Data, fmt.Errorf("data directory: %w", err))
 	}
-	ephemeral.Touch(dir) // as in Release, in case the server is killed
 	return &Lock{dir, f}, nil
 }
 
@@ -84,8 +82,6 @@ func (h *Lock) Release() {
 	// Errors are harmless: only the lock matters, and closing the file releases it.
 	_ = files.Remove(filepath.Join(h.dir, addrFile))
 	_ = h.lock.Truncate(0)
-	// After a rollback, 0.8.0 would discard the files of ephemeral instances if PIDFile were much newer.
-	ephemeral.Touch(h.dir)
 	_ = h.lock.Close()
 }
 

@@ -51,7 +51,7 @@ func (n *Node) buildRegistry(context.Context) error {
 	if n.clustered {
 		c.Log, c.Members, c.MinAcks = n.raft, n.directory.VoterIDs, n.cfg.MinAcks
 		c.Peers, c.OnUnresponsive, c.OnPause = n.cluster, n.cluster.SetUnresponsive, n.paused
-		c.Arriving, c.Namespaces = n.cluster.Arriving, n.data.withNamespaces(n.switches).Namespaces
+		c.Arriving = n.cluster.Arriving
 	}
 	n.services = actors.NewServices(c)
 	return nil

@@ -20,8 +20,6 @@ type Host struct {
 	DownNodes  []string // dead, or behind a partition
 	CanKeep    bool     // a drain can have a deadline
 	CannotKeep string   // why not
-
-	CoversNewPorts bool // the drain of a host also applies to the ports that the host registers later
 }
 
 // Host returns the instances at an ip or ip:port, in one namespace or, for "", in all.

@@ -2,7 +2,7 @@
 #
 # A three-node cluster. Set the image, and before the first deployment create the cluster key:
 #
-#   kubectl create secret generic nactor --from-literal=cluster-key="$(openssl rand -hex 32)"
+#   openssl rand -hex 32 | kubectl create secret generic nactor --from-file=cluster-key=/dev/stdin
 #   kubectl apply -f deploy/kubernetes/nactor.yaml
 #
 # Applications use the address nactor:8848. A rolling upgrade replaces one node at a time and waits until it is ready.
@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/name: nactor
     app.kubernetes.io/instance: "nactor"
   annotations:
-    checksum/pod: "a2988b45dc7c9cf3cef242e760e71ee2a41884428a1336b682980163ecffa8c0"
+    checksum/pod: "7f6e9daadf3b910057e7b5b35ef0fbbf57a9feac02484de444fb8d1256987881"
 spec:
   serviceName: nactor-nodes
   replicas: 3
@@ -114,7 +114,7 @@ spec:
                   matchLabels: {app: nactor}
       containers:
         - name: nactor
-          image: "nactor:0.8.0"
+          image: "nactor:0.9.0"
           imagePullPolicy: IfNotPresent
           env:
             - {name: MODE, value: cluster}

@@ -112,7 +112,7 @@ func (d *drain) plan(in adminapi.HostInstance) hostPlan {
 	switch {
 	case in.Enabled:
 		return hostPlan{text: "take offline", needed: true, takesLast: in.Last}
-	case d.keep == 0 && (in.Drained || d.in1XMode):
+	case d.in1XMode:
 		return hostPlan{text: "none: already offline"}
 	case in.NewPort && d.wholeHost: // with a drain of its own, undrain would wait for its predecessor too
 		return hostPlan{text: "none: already offline, at a new port"}
@@ -126,16 +126,10 @@ func (d *drain) notes(host admin.Host) []string {
 	if host.In1XMode {
 		return []string{laterServices, "The cluster is in 1.x mode: an instance is online as soon as it registers again."}
 	}
-	if d.keep == 0 {
-		return []string{laterServices, "An instance that is stopped for over 60 s (by default) comes back online: " + cli.Sanitize(host.CannotKeep) + "."}
-	}
 	notes := []string{laterServices, fmt.Sprintf("The drain is %s, even while the instances are gone. To end it, run undrain.",
 		describeKeep(time.Now().Add(d.keep).UnixMilli()))}
-	switch {
-	case d.wholeHost && host.CoversNewPorts:
+	if d.wholeHost {
 		notes = append(notes, "It also covers new ports of the host in these services.")
-	case d.wholeHost:
-		notes = append(notes, "New ports of the host are not covered, because a node runs an older release.")
 	}
 	if !d.keepGiven {
 		notes = append(notes, "If nobody will undrain this address, pass --keep 1m: a new instance may reuse it.")

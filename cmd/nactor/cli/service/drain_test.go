@@ -44,29 +44,6 @@ func TestHeartbeatsDoNotOutdateAConfirmation(t *testing.T) {
 	}
 }
 
-func TestUnmarkedNewPortIsNotExpectedBesideItsPredecessor(t *testing.T) {
-	old, moved := adminapi.HostInstance{Port: 80, Drained: true, Absent: true, KeptUntil: 1}, adminapi.HostInstance{Port: 81, Drained: true}
-	e := expectation{}
-	e.addListed([]adminapi.HostInstance{moved, old}, true)
-	if ports := e[slotOf(old).service]; len(ports) != 1 {
-		t.Errorf("got the ports %v, want only 80", ports)
-	}
-}
-
-// A node of 0.8.0 cannot keep a drain while it does not know the release of another member.
-func TestDrainThatCannotBeKeptHoldsBackAWarmingInstance(t *testing.T) {
-	for _, in1XMode := range []bool{false, true} {
-		d, host := new(drain), admin.Host{Instances: []adminapi.HostInstance{{RegisteredOffline: true}}, In1XMode: in1XMode, CannotKeep: "a member is down"}
-		if _, err := d.targets(t.Context(), host); err != nil {
-			t.Fatal(err)
-		}
-		plan, notes := d.plan(host.Instances[0]), strings.Join(d.notes(host), " ")
-		if plan.needed == in1XMode || strings.Contains(notes, "1.x mode") != in1XMode || strings.Contains(notes, host.CannotKeep) == in1XMode {
-			t.Errorf("in 1.x mode=%t: got the plan %q and the notes %q", in1XMode, plan.text, notes)
-		}
-	}
-}
-
 func TestUndrainExpectsOnlyThePortsOfTheLastDrain(t *testing.T) {
 	type listed = []adminapi.HostInstance
 	var (

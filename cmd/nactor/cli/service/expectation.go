@@ -46,20 +46,10 @@ func (e expectation) add(s slot, drained bool) {
 }
 
 // addListed adds the services of a host's instances, and before the undrain also their drained ports.
-// An instance at a new port has taken the place of one that was drained. A node of 0.8.0 does not
-// mark it, but it lacks the deadline that its predecessor has.
+// An instance at a new port has taken the place of one that was drained.
 func (e expectation) addListed(instances []adminapi.HostInstance, beforeUndrain bool) {
-	kept := map[serviceID]bool{}
 	for _, in := range instances {
-		if in.KeptUntil != 0 {
-			kept[slotOf(in).service] = true
-		}
-	}
-	for _, in := range instances {
-		s := slotOf(in)
-		startedDuring := in.KeptUntil == 0 && kept[s.service]
-		newPort := in.NewPort || startedDuring
-		e.add(s, beforeUndrain && in.Drained && !newPort)
+		e.add(slotOf(in), beforeUndrain && in.Drained && !in.NewPort)
 	}
 }
 
