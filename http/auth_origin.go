@@ -10,6 +10,7 @@ import (
 
 	"github.com/valyala/fasthttp"
 
+	"nactor/internal/auth/access"
 	"nactor/internal/errdefs"
 )
 
@@ -25,7 +26,18 @@ func (r *request) checkOrigin() error {
 		return fmt.Errorf("a browser on the server's machine has used the name %s, as a web page does in a DNS rebinding attack. "+
 			"Use localhost, or add the name to nactor.auth.trusted-hosts", errdefs.Excerpt(r.hostName()))
 	}
-	return r.s.cfg.Access.CheckPeer(r.remoteIP())
+	control := r.s.cfg.Access
+	if !control.Protected() {
+		return nil
+	}
+	for _, name := range access.ClientHeaders {
+		for _, value := range r.Request.Header.PeekAll(name) {
+			if err := control.CheckForwarded(string(value)); err != nil {
+				return err
+			}
+		}
+	}
+	return control.CheckPeer(r.remoteIP())
 }
 
 // fromThisMachine reports whether the peer is on the server's machine. A connection to one of the

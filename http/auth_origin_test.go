@@ -14,7 +14,8 @@ import (
 func TestProtectedModeServesOnlyProbes(t *testing.T) {
 	control, _ := accesstest.Control(t, func(c *access.Config) {
 		c.Required = false
-		c.Protected = &access.ProtectedMode{Logger: slog.New(slog.DiscardHandler), OwnNetworks: func() []netip.Prefix { return nil }}
+		c.Protected = &access.ProtectedMode{Logger: slog.New(slog.DiscardHandler)}
+		c.Protected.Perimeter.Admitted = func() []netip.Prefix { return nil }
 	})
 	r := handlerRig(t, func(c *Config) { c.Access = control })
 	r.from = &net.TCPAddr{IP: net.IPv4(203, 0, 113, 2), Port: 40000}
@@ -23,6 +24,18 @@ func TestProtectedModeServesOnlyProbes(t *testing.T) {
 		rejected := got.code == 403 && strings.Contains(got.body, "nacos.core.auth.enabled=false")
 		if rejected == rt.is(probe) {
 			t.Errorf("%s %s: %v", rt.method, rt.path, got)
+		}
+	}
+
+	r.from = remoteAddr // a proxy
+	for rejected, requests := range map[bool][][]string{
+		true:  {{"X-Forwarded-For: 10.0.0.1", "x-forwarded-for: 203.0.113.2"}, {"X-Real-IP: 203.0.113.2"}, {"Forwarded: for=203.0.113.2"}},
+		false: {{"X-Forwarded-For: 10.0.0.1"}, nil},
+	} {
+		for _, headers := range requests {
+			if got := r.send(get, "/v1/cs/configs?dataId=a&group=G", "", headers...); (got.code == 403) != rejected {
+				t.Errorf("with %q: %v", headers, got)
+			}
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package members
 
 import (
+	"fmt"
 	"slices"
 
 	"nactor/cluster/guard"
@@ -17,6 +18,10 @@ func Key(cfg *settings.Config) (key guard.Key, err error) {
 		if key, err = guard.ParseKey(cfg.ClusterKey); err != nil {
 			return key, err
 		}
+	}
+	if key.IsZero() && cfg.Access.NeedsAccounts() {
+		return key, fmt.Errorf("this cluster requires a login, but any user of the machine could join it with a node that requires none: "+
+			"set %s to the same secret on every node; generate it with nactor secret", guard.Property)
 	}
 	if cfg.AddressServer != "" && len(cfg.Peers)+len(cfg.Join) == 0 {
 		return key, nil // checked again when the members are known

@@ -4,7 +4,6 @@ import (
 	"context"
 	"log/slog"
 	"net/netip"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -14,6 +13,7 @@ import (
 	"nactor/internal/logging"
 	"nactor/internal/settings"
 	"nactor/internal/sys/ipaddr"
+	"nactor/internal/sys/network"
 )
 
 const (
@@ -35,6 +35,7 @@ type Node struct {
 	Registry  Registry
 	Ready     func() bool // whether Registry is current
 	Admission *admission.Controller
+	Perimeter *network.Perimeter // of the node's own networks; may be nil
 }
 
 // Server answers DNS queries.
@@ -138,7 +139,8 @@ func isOrdinary(q dns.Question) bool {
 // serves reports whether an address gets answers. DNS has no login, so a port that is open to the
 // internet by mistake would show the registry, and amplify attacks on forged addresses.
 func (s *Server) serves(from netip.Addr) bool {
-	if !ipaddr.IsPublic(from) || slices.ContainsFunc(s.cfg.AllowedNetworks, func(n netip.Prefix) bool { return n.Contains(from) }) {
+	own := s.node.Load().Perimeter
+	if !ipaddr.IsPublic(from) || ipaddr.Within(s.cfg.AllowedNetworks, from) || (own != nil && own.Contains(from)) {
 		return true
 	}
 	if s.logLimit.Allow(time.Now(), time.Minute) {

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/grpc/metadata"
+
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/naming"
@@ -16,7 +18,7 @@ import (
 func (c *client) authorize(ctx context.Context, action auth.Action, kind string, r *request) error {
 	control := c.server.cfg.Access
 	if !control.Required() {
-		return control.CheckPeer(c.transport.remote.Addr())
+		return c.checkOrigin(ctx)
 	}
 	cred := access.Credentials{From: c.transport.remote.Addr()}
 	if token, ok := strings.CutPrefix(r.header("Authorization"), "Bearer "); ok {
@@ -40,6 +42,22 @@ func (c *client) authorize(ctx context.Context, action auth.Action, kind string,
 		c.switchAccount(id)
 	}
 	return nil
+}
+
+// checkOrigin returns an error if protected mode rejects the peer, or a client that the peer names as a proxy.
+func (c *client) checkOrigin(ctx context.Context) error {
+	control := c.server.cfg.Access
+	if !control.Protected() {
+		return nil
+	}
+	for _, name := range access.ClientHeaders {
+		for _, value := range metadata.ValueFromIncomingContext(ctx, name) {
+			if err := control.CheckForwarded(value); err != nil {
+				return err
+			}
+		}
+	}
+	return control.CheckPeer(c.transport.remote.Addr())
 }
 
 // switchAccount records the account of an authorized request. If the user's earlier tokens have

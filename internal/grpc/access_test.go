@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/grpc/metadata"
+
 	"nactor/internal/auth"
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
@@ -282,13 +284,19 @@ func TestNewLoginAfterRevocationResets(t *testing.T) {
 func TestProtectedMode(t *testing.T) {
 	control, _ := accesstest.Control(t, func(c *access.Config) {
 		c.Required = false
-		c.Protected = &access.ProtectedMode{Logger: slog.New(slog.DiscardHandler), OwnNetworks: func() []netip.Prefix { return nil }}
+		c.Protected = &access.ProtectedMode{Logger: slog.New(slog.DiscardHandler)}
+		c.Protected.Perimeter.Admitted = func() []netip.Prefix { return nil }
 	})
 	r := newRig(t, func(c *Config) { c.Access = control })
 	for address, rejected := range map[string]bool{"203.0.113.2:40000": true, "10.0.0.9:40000": false} {
 		c := &client{server: r.server, transport: &transport{remote: netip.MustParseAddrPort(address)}}
 		if err := c.authorize(t.Context(), auth.Read, typeConfigQuery, &request{}); (err != nil) != rejected {
 			t.Errorf("%s: got %v", address, err)
+		}
+		proxy := &client{server: r.server, transport: &transport{remote: netip.MustParseAddrPort("10.0.0.1:40000")}}
+		ctx := metadata.NewIncomingContext(t.Context(), metadata.Pairs("x-forwarded-for", address))
+		if err := proxy.authorize(ctx, auth.Read, typeConfigQuery, &request{}); (err != nil) != rejected {
+			t.Errorf("%s through a proxy: got %v", address, err)
 		}
 	}
 }

@@ -66,7 +66,7 @@ func (c *Client) HasDefaultPassword(ctx context.Context) bool {
 
 // RequiresLogin reports whether the server denies anonymous applications.
 func (c *Client) RequiresLogin(ctx context.Context) bool {
-	return c.deniesAnonymous(ctx, "/v1/ns/service/list", "/v3/client/ns/instance/list", "/v3/client/cs/config")
+	return c.deniesAnonymous(ctx, "/v1/ns/service/list", "/v1/cs/configs", "/v3/client/ns/instance/list", "/v3/client/cs/config")
 }
 
 // RequiresAdminLogin reports whether the server denies anonymous callers the admin API of Nacos 3.

@@ -21,6 +21,7 @@ type Access struct {
 	JavaSecret    auth.Secret // signs the tokens of the cluster's Java nodes; nil if they use Secret
 	TokenTTL      time.Duration
 	AdminPassword string         // initial password of the first administrator; if empty, someone has to create one
+	Allowed       []netip.Prefix // public networks that protected mode and DNS serve
 	Trusted       []netip.Prefix // callers from these networks are administrators, unless Required
 	TrustAllUsers bool           // Trusted is set explicitly, and covers all users of this machine
 	TrustedHosts  []string       // the host names that those callers may use, beside localhost
@@ -51,12 +52,16 @@ func (r *reader) access() Access {
 		Protected:     r.p.Value(keyAuth) == "",
 		TrustAllUsers: r.p.Value(keyTrusted) != "",
 		AdminPassword: r.string(keyAdminPassword),
+		Allowed:       read(r, KeyAllowedNetworks, networks),
 		Trusted:       r.trustedNetworks(),
 		TrustedHosts:  r.list(keyTrustedHosts),
 		Identity:      Identity{r.string(keyIdentityHeader), r.string(keyIdentityValue)},
 	}
 	if slices.ContainsFunc(a.TrustedHosts, func(name string) bool { return !validHost(name) }) {
 		r.problem(keyTrustedHosts, "is not a list of host names without ports, such as nacos,nacos.example.org")
+	}
+	if len(a.Allowed) > 0 && !a.Protected {
+		r.warn(KeyAllowedNetworks, "applies only to DNS: HTTP and gRPC accept all addresses, because "+keyAuth+" is set")
 	}
 	ttl, secret := r.either(keyTokenTTL, keyTokenTTL20), r.either(keyTokenSecret, keyTokenSecret20)
 	a.TokenTTL = read(r, ttl, seconds(10, maxCount))
@@ -111,18 +116,10 @@ func (r *reader) trustedNetworks() []netip.Prefix {
 	if text == "none" {
 		return nil
 	}
-	var out []netip.Prefix
-	for entry := range strings.SplitSeq(text, ",") {
-		entry = strings.TrimSpace(entry)
-		p, err := netip.ParsePrefix(entry)
-		if addr, addrErr := netip.ParseAddr(entry); addrErr == nil {
-			p, err = netip.PrefixFrom(addr, addr.BitLen()), nil
-		}
-		if err != nil {
-			r.problem(keyTrusted, "is not a list of addresses and networks such as 127.0.0.1,10.0.9.0/24, or none")
-			return nil
-		}
-		out = append(out, p.Masked())
+	out, err := networks(text)
+	if err != nil {
+		r.problem(keyTrusted, err.Error()+", or none")
+		return nil
 	}
 	listen, err := netip.ParseAddr(r.host(keyAddress))
 	listensOnOne := err == nil && !listen.IsUnspecified() && !listen.IsLoopback()

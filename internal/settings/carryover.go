@@ -131,7 +131,7 @@ func (t *Carryover) carry(key string) {
 			value = ContextPath
 		}
 		t.carryContextPath(cmp.Or(value, "/"), from)
-	case key == keyAuth && inFile == "": // unlike in Nacos, unset is not the same as false here
+	case inFile == "" && t.mustBeExplicit(key):
 		t.change(Change{key, map[string]string{key: cmp.Or(value, "false")}, from})
 	case brokenErr == nil && sameSetting(key, strings.TrimSpace(inFile), value):
 	case value == "":
@@ -139,6 +139,16 @@ func (t *Carryover) carry(key string) {
 	default:
 		t.change(Change{key, map[string]string{key: value}, from})
 	}
+}
+
+// mustBeExplicit reports whether this server would not take a switch that is unset as false.
+func (t *Carryover) mustBeExplicit(key string) bool {
+	if key != keyAdminAuth && key != keyConsoleAuth {
+		return key == keyAuth
+	}
+	withVariables := *t.properties()
+	withVariables.env = newEnvironment(t.java.command.Env)
+	return withVariables.managedAsNacos3()
 }
 
 func (t *Carryover) carryContextPath(path, from string) {
@@ -235,7 +245,7 @@ func (t *Carryover) properties() *Properties {
 
 // dropInvalid unsets the values with which this server would not start.
 func (t *Carryover) dropInvalid() {
-	_, err := load(Options{Home: t.java.home, Mode: string(Standalone), Storage: string(External), Environ: []string{}, Changes: t.Changes}, ignored{})
+	_, err := Load(Options{Home: t.java.home, Mode: string(Standalone), Storage: string(External), Environ: []string{}, Changes: t.Changes})
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
 		return

@@ -47,6 +47,8 @@ type Config struct {
 	Storage     Storage
 	// Database is zero with [Embedded] storage, and has no servers when none are configured.
 	Database Database
+	// DatabaseByNewName is the setting of Nacos 3.3 that selects external storage, if nothing else does.
+	DatabaseByNewName string
 
 	Functions        string        // "naming" or "config" to serve only that; "" for both
 	HistoryRetention time.Duration // of config history

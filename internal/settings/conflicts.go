@@ -153,12 +153,8 @@ func (p *Properties) databaseConflict() []string {
 	r := &reader{p: p}
 	key, text := r.indexed(keyDBURL, 0)
 	_, source, _ := p.Lookup(key)
-	written, _ := parseJDBC(text)
-	given, problem := parseJDBC(r.imageURL())
-	if text == "" || source != p.fileName || problem != "" {
-		return nil
-	}
-	if given.name == written.name && slices.ContainsFunc(written.hosts, func(h jdbcHost) bool { return h.addr == given.hosts[0].addr }) {
+	_, problem := parseJDBC(r.imageURL())
+	if text == "" || source != p.fileName || problem != "" || sameDatabase(text, r.imageURL()) {
 		return nil
 	}
 	return disagreement("the database of MYSQL_SERVICE_HOST, MYSQL_SERVICE_PORT and MYSQL_SERVICE_DB_NAME", key+" in "+p.fileName, "file")

@@ -34,19 +34,44 @@ const (
 // platform returns the configured database platform, or "" if there is none.
 func (r *reader) platform() string {
 	key := r.either(keyPlatform, keyPlatform22)
-	switch v := strings.ToLower(r.string(key)); v {
-	case "", "derby", `""`: // Nacos's image writes a literal "" for none
+	if platform := platformOf(r.string(key)); platform == "" || platform == MySQL || platform == PostgreSQL {
+		if other := r.p.Value(keyPlatform22); other != "" && platformOf(other) != platform {
+			r.problem(keyPlatform22, selectsAnother(key))
+		}
+		return platform
+	}
+	r.problem(key, "is not supported: use mysql (also for MariaDB) or postgresql. To leave another database, such as Kingbase or Dameng, "+
+		"see "+keepAddressGuide)
+	return ""
+}
+
+// platformOf returns the usual name of a platform, or "" for embedded storage.
+func platformOf(value string) string {
+	switch value = strings.ToLower(value); value {
+	case "derby", `""`: // Nacos's image writes a literal "" for none
 		return ""
-	case MySQL, PostgreSQL:
-		return v
 	case "postgres":
 		return PostgreSQL
 	case "mariadb":
 		return MySQL
 	}
-	r.problem(key, "is not supported: use mysql (also for MariaDB) or postgresql. To leave another database, such as Kingbase or Dameng, "+
-		"see "+keepAddressGuide)
-	return ""
+	return value
+}
+
+// selectsAnother is the problem of a setting that contradicts another name of itself. Versions of
+// Nacos differ in which name wins.
+func selectsAnother(name string) string {
+	return "selects another database than " + name + ": remove the setting that is wrong" + storageCaution
+}
+
+// sameDatabase reports whether two JDBC URLs name one database, whatever their parameters are.
+func sameDatabase(a, b string) bool {
+	x, _ := parseJDBC(a) // an invalid URL has no hosts
+	y, _ := parseJDBC(b)
+	inY := func(h jdbcHost) bool {
+		return slices.ContainsFunc(y.hosts, func(other jdbcHost) bool { return other.addr == h.addr })
+	}
+	return a == b || (x.name == y.name && slices.ContainsFunc(x.hosts, inY))
 }
 
 const keepAddressGuide = "docs/migration.md#keep-the-address-without-the-database"

@@ -11,6 +11,7 @@ func TestUnprotectedServerDoesNotStart(t *testing.T) {
 		on, off, flag = keyAuth + "=true", keyAuth + "=false\n", "-D" + keyAuth + "=true"
 		yml, ymlOn    = "conf/application.yml", "nacos:\n  core.auth:\n    enabled: true\n"
 		https         = keySSLStore + "=a.p12\n"
+		onOld         = keyPlatform + "=mysql\n" + server
 		grpc          = keyTLS + "=true\n" + keyTLSCert + "=a\n" + keyTLSKey + "=b\n"
 	)
 	for _, tt := range []struct{ file, text, lines, key, source string }{
@@ -36,10 +37,22 @@ func TestUnprotectedServerDoesNotStart(t *testing.T) {
 		{"", "", keySSLStore + "=${EMPTY}\n$EMPTY=", keySSLStore, mainFile},
 		{yml, keyTLS + ": true", "", keyTLS, yml},
 		{yml, keyTLSMutual + ": true", grpc, keyTLSMutual, yml},
-		{yml, keyTLSPlain + ": false", grpc, keyTLSPlain, yml},
+		{yml, keyTLSPlain + ": false", grpc + "$NACTOR_NACOS_REMOTE_SERVER_RPC_TLS_COMPATIBILITY=true", keyTLSPlain, yml},
+		{yml, "server:\n  address: 127.0.0.1", "", keyAddress, yml},
+		{"", "", keyAddress + "=0.0.0.0\n$JAVA_OPT=-D" + keyAddress + "=127.0.0.1", keyAddress, "environment variable JAVA_OPT"},
+		{yml, "spring.sql.init.platform: mysql", "", keyPlatform22, yml},
+		{yml, "nacos.plugin.datasource-dialect.type: postgresql", onOld, keyPlatform33, yml},
+		{yml, "db:\n  url:\n    - jdbc:mysql://new/nacos", keyPlatform + "=mysql\n$MYSQL_SERVICE_HOST=old\n$MYSQL_SERVICE_DB_NAME=nacos\n$MYSQL_SERVICE_USER=u", keyDBURL, yml},
+		{yml, dbPrefix33 + "url.0: jdbc:mysql://old/other", onOld, dbPrefix33 + "url", yml},
+		{startupScript, "java -Ddb.url.0=jdbc:mysql://new/nacos", onOld, keyDBURL, startupScript},
 
 		// Nacos would not apply these, or only might.
 		{file: yml, text: ymlOn, lines: off},
+		{file: yml, text: "server.address: 0.0.0.0"},
+		{file: yml, text: "server.address: 10.0.0.1", lines: keyAddress + "=127.0.0.1"},
+		{file: yml, text: "db.url: jdbc:mysql://new/nacos"},
+		{file: yml, text: "db.url.0: jdbc:mysql://new/nacos", lines: onOld},
+		{file: yml, text: "spring.sql.init.platform: MySQL\n" + dbPrefix33 + "url.0: jdbc:mysql://old:3306/nacos?useSSL=false", lines: onOld},
 		{file: yml, text: "server.ssl:\n  enabled: false\n  key-store: a.p12"},
 		{file: yml, text: "server.ssl.key-store: a.p12", lines: "$SERVER_SSL_ENABLED=false"},
 		{file: yml, text: "server.ssl.enabled: true", lines: "$SERVER_SSL_ENABLED=false"},
@@ -63,6 +76,26 @@ func TestUnprotectedServerDoesNotStart(t *testing.T) {
 		named := strings.HasPrefix(got, tt.key+": ") && strings.Contains(got, "("+tt.source+")")
 		if (tt.key == "" && err != nil) || (tt.key != "" && !named) {
 			t.Errorf("%+v: got %v", tt, err)
+		}
+	}
+}
+
+func TestFileThatCannotBeParsedStopsTheStart(t *testing.T) {
+	for name, tt := range map[string]struct {
+		text  string
+		stops bool
+	}{
+		"conf/application.yml":                   {"server:\n\tport: 8848", true},
+		"config/application.yaml":                {"a: 1\n---\npassword: [hunter2", true},
+		"conf/application-standalone.properties": {`a=\u12`, true},
+		"conf/application.xml":                   {"<properties/>", true},
+		"conf/application-prod.yml":              {"a: [", false}, // Nacos would not read it
+	} {
+		dir := home(t, nil)
+		writeInHome(t, dir, name, tt.text)
+		_, err := loadLines(t, dir, "")
+		if got := fmt.Sprint(err); strings.Count(got, name) != map[bool]int{true: 1}[tt.stops] || strings.Contains(got, "hunter2") {
+			t.Errorf("%s: got %v", name, err)
 		}
 	}
 }

@@ -11,9 +11,9 @@ import (
 // a default is no secret, and all others are hidden, so a new secret needs no entry anywhere.
 var shareable = []string{
 	keyAddress, keyConsolePort, keyHidden, keyIP, keyServerIP, keyPreferred, keyIgnored, keyTomcatMaxConns,
-	keyPlatform, keyPlatform22, keyLimits, keyTrustedHosts, keyLDAPCA, keyOIDCIssuer, keyOIDCExternalURL,
+	keyPlatform, keyPlatform22, keyLimits, keyTrustedHosts, KeyAllowedNetworks, keyLDAPCA, keyOIDCIssuer, keyOIDCExternalURL,
 	keySSL, keySSLCert, keySSLStore, keySSLBundle, keySSLTrustCert, keySSLTrustStore, keySSLProtocols, keySSLCiphers,
-	keyTLSProtocols, keyTLSCiphers, keyMembers, keyLookup, keyAddressDomain, keyJoin,
+	keyTLSPlain, keyTLSProtocols, keyTLSCiphers, keyMembers, keyLookup, keyAddressDomain, keyJoin,
 	keyWebhookFormat, keyWebhookKinds, keyWebhookNamespaces, keyWebhookConsoleURL, keyLogLevelNaming, keyLogLevelRaft, keyLogLevelPush,
 }
 
@@ -21,7 +21,7 @@ var shareable = []string{
 func LoadProperties(o Options) (*Properties, error) {
 	p, err := loadProperties(o.Home, o)
 	if err == nil {
-		(&reader{p: p}).applyNewNames(ignored{}, o.Storage)
+		(&reader{p: p}).applyNewNames()
 	}
 	return p, err
 }

@@ -72,7 +72,7 @@ func dnsKeys(c *Config) []Key {
 		{
 			Name:        "nactor.dns.allowed-networks",
 			field:       into(&d.AllowedNetworks, networks),
-			Description: "Public networks, such as `203.0.113.0/24`, that may send DNS queries. Private addresses always may.",
+			Description: "Public networks, such as `203.0.113.0/24`, that may send DNS queries, beside those of `nactor.auth.allowed-networks`. They get no access to HTTP or gRPC.",
 		},
 		{
 			Name: keyDNSForward, Default: "false",

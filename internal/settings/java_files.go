@@ -59,6 +59,7 @@ func (j *javaSettings) readFiles(jar string) {
 	for _, profile := range l.profiles {
 		l.profiles = append(l.profiles, j.list("spring.profiles.group."+profile)...)
 	}
+	j.invalid = nil // the files are read again
 	j.sources = slices.Concat(first, l.readGroups(groups))
 }
 
@@ -157,6 +158,7 @@ func (l *springLoader) readFile(location string, depth int) (all []source) {
 	documents, err := l.documents(path)
 	if err != nil {
 		l.unread = append(l.unread, err.Error())
+		l.invalid = append(l.invalid, err)
 	}
 	for _, d := range documents {
 		if !l.isActive(d) {

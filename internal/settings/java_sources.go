@@ -18,6 +18,7 @@ type javaSettings struct {
 	sources     []source            // highest precedence first
 	system, env source
 	unread      []string        // the sources that cannot be read, with the reason
+	invalid     []error         // of the files among them that exist, and may have any setting
 	used        map[string]bool // the properties that have been looked up, by [springName]
 	variables   map[string]bool // the variables that have supplied a value
 }
@@ -64,7 +65,7 @@ func readJava(home string, c JavaCommand, edit func(string) string) *javaSetting
 	text, _ := j.lookup(inlineSource)
 	j.sources = slices.Insert(j.sources, 1, yamlSources(inlineSource, text)...)
 	j.readFiles(l.jar)
-	j.sources = append(j.sources, j.loginDefaults())
+	j.sources = append(j.sources, j.securityDefaults())
 	return j
 }
 
@@ -105,21 +106,25 @@ func (j *javaSettings) lookup(key string) (value, from string) {
 func (j *javaSettings) lookupList(key string) (items []string, from string) {
 	j.used[springName(key)] = true
 	for _, s := range j.sourcesOf(key) {
-		if value, ok := j.find(s, key); ok {
-			return []string{value}, s.name
-		}
-		for {
-			item, ok := j.find(s, key+"."+strconv.Itoa(len(items)))
-			if !ok {
-				break
-			}
-			items = append(items, item)
-		}
-		if items != nil {
+		if items = j.findList(s, key); items != nil {
 			return items, s.name
 		}
 	}
 	return nil, ""
+}
+
+// findList returns the value of a property in one source, or else the items that it has under an index.
+func (j *javaSettings) findList(s source, key string) (items []string) {
+	if value, ok := j.find(s, key); ok {
+		return []string{value}
+	}
+	for {
+		item, ok := j.find(s, key+"."+strconv.Itoa(len(items)))
+		if !ok {
+			return items
+		}
+		items = append(items, item)
+	}
 }
 
 func (j *javaSettings) find(s source, key string) (value string, ok bool) {

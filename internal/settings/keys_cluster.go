@@ -85,7 +85,7 @@ func clusterKeys(c *Config) []Key {
 		{
 			Name: keyClusterKey,
 			Description: "Shared secret that authenticates nodes to each other, at least 16 characters. Required unless " +
-				"all nodes are on loopback addresses.",
+				"all nodes are on loopback addresses, and none requires a login.",
 		},
 		{
 			Name: keyEncryptKey,

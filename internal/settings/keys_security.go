@@ -40,6 +40,9 @@ const (
 // KeyManagementAuth is the setting of [Access.Management].
 const KeyManagementAuth = "nactor.auth.protect-management"
 
+// KeyAllowedNetworks is the setting of [Access.Allowed].
+const KeyAllowedNetworks = "nactor.auth.allowed-networks"
+
 const defaultTokenTTL = "18000"
 
 func authKeys(c *Config) []Key {
@@ -47,7 +50,7 @@ func authKeys(c *Config) []Key {
 		{
 			Name: keyAuth, Default: "false",
 			Description: "true: require [authentication](authentication.md). Unset: [serve only private networks](authentication.md#protected-mode). " +
-				"If the file turns authentication on, an environment variable cannot turn it off.",
+				"If the file turns authentication on, an environment variable cannot turn it off. [Settings of Nacos 3](authentication.md#settings-of-nacos-3) need a value.",
 		},
 		{
 			Name: keyAdminAuth, Default: "false",
@@ -93,6 +96,11 @@ func authKeys(c *Config) []Key {
 		{
 			Name:        keyAdminPassword,
 			Description: "Initial password of the first administrator, `nacos`. Used only while there is no administrator.",
+		},
+		{
+			Name: KeyAllowedNetworks,
+			Description: "Public addresses and networks, such as `203.0.113.0/24`, that [protected mode](authentication.md#protected-mode) and DNS " +
+				"serve like private ones. They do not become administrators.",
 		},
 		{
 			Name: keyTrusted, Default: "127.0.0.1,::1",
@@ -227,7 +235,11 @@ func tlsKeys(c *Config) []Key {
 			Description: "true: also accept plain HTTP from any address, on the same port.",
 		},
 		{Name: keyTLS, Default: "false", Description: "true: enable TLS for gRPC."},
-		{Name: keyTLSPlain, Default: "true", Description: "false: reject 2.x clients that do not use TLS."},
+		{
+			Name: keyTLSPlain,
+			Description: "true: accept plaintext gRPC although gRPC has TLS, or HTTP needs client certificates. " +
+				"Unset: accept it only from this machine. false: accept none.",
+		},
 		{Name: keyTLSCert, Description: "PEM file with the gRPC certificate chain."},
 		{Name: keyTLSKey, Description: "PEM file with the unencrypted gRPC private key."},
 		{Name: keyTLSMutual, Default: "false", Description: "true: mutual TLS; 2.x clients need a certificate."},

@@ -27,14 +27,10 @@ type Options struct {
 	Set       []string // --set key=value
 	Environ   []string // if nil, os.Environ() is used
 	Changes   []Change // read conf/application.properties as if it had them
-
-	// KeepEmbedded returns why a standalone server must not use the database that only the names of
-	// Nacos 3.3 select, or "". Its argument has that database, unless the settings are invalid. It may be nil.
-	KeepEmbedded func(*Config) (reason string)
 }
 
-// load reads all sources. If they are readable but invalid, it also returns what it has made of them.
-func load(o Options, why ignored) (*Config, error) {
+// Load reads all sources. Its error joins all problems, so that an operator can fix them at once.
+func Load(o Options) (*Config, error) {
 	home, err := FindHome(o.Home)
 	if err != nil {
 		return nil, err
@@ -45,7 +41,7 @@ func load(o Options, why ignored) (*Config, error) {
 	}
 	r := &reader{p: p, home: home}
 	c := &Config{Home: home, Raw: p, Warnings: append(p.warnings(), warnUnreadFiles(home)...)}
-	r.applyNewNames(why, o.Storage)
+	r.applyNewNames()
 	r.deployment(c, o)
 	c.IP = r.advertisedAddress()
 	c.BindAddress = r.host(keyAddress)
@@ -57,7 +53,8 @@ func load(o Options, why ignored) (*Config, error) {
 		c.warn("%s %v. This server accepts tokens signed with it until double write is turned off or, "+
 			"in place of Nacos 2.x, for one token lifetime", keyTokenSecret20, err)
 	}
-	c.HTTP, c.GRPC = r.httpTLS(), r.grpcTLS()
+	c.HTTP = r.httpTLS()
+	c.GRPC = r.grpcTLS(c.HTTP)
 	r.checkDemands(c)
 	c.AsVersion = r.version(o.AsVersion)
 	c.LimitConfigs = r.boolOr(keyLimits, c.Storage == Embedded)
@@ -76,7 +73,7 @@ func load(o Options, why ignored) (*Config, error) {
 		r.cluster(c, o)
 	}
 	if err := errors.Join(r.errs...); err != nil {
-		return c, err
+		return nil, err
 	}
 	r.warnIfNoCandidate(c.IP)
 	c.Warnings = slices.Concat(c.Warnings, r.warnings, p.unsupported())
@@ -124,6 +121,9 @@ func (r *reader) deployment(c *Config, o Options) {
 		var ignored []string
 		c.Database, ignored = r.database(platform)
 		c.Warnings = slices.Concat(c.Warnings, ignored, r.embeddedOverridden(o.Storage, platform))
+		if o.Storage != string(External) && platform != "" {
+			c.DatabaseByNewName = r.p.renamed[r.either(keyPlatform, keyPlatform22)]
+		}
 	} else if probe := (&reader{p: r.p}); !probe.embedded(o.Storage) {
 		if name, url := probe.oldValue(keyDBURL); url != "" {
 			r.warn(name, "has no effect with embedded storage: to use that database, set "+keyPlatform22+storageCaution)
@@ -238,12 +238,15 @@ func (r *reader) embedded(flag string) bool {
 }
 
 // embeddedOverridden warns if embedded storage was requested but a database platform takes
-// precedence.
+// precedence. Under the name of Nacos 3.3 that is an error, because such a node may have run on embedded storage.
 func (r *reader) embeddedOverridden(flag, platform string) []string {
 	if platform == "" || !r.embedded(flag) {
 		return nil
 	}
 	key := r.either(keyPlatform, keyPlatform22)
+	if r.p.renamed[key] != "" {
+		r.problem(key, "selects a database, but embedded storage was requested: remove this setting, or else -p embedded and "+keyEmbedded+storageCaution)
+	}
 	_, source, _ := r.p.Lookup(key)
 	return []string{
 		fmt.Sprintf("embedded storage was requested, but as in Nacos %s=%s takes precedence (%s): configs, "+

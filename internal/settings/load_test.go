@@ -179,7 +179,7 @@ func TestErrorsNameKeyValueSourceAndFix(t *testing.T) {
 		o    Options
 		want string
 	}{
-		{"nactor.push.trusted-networks=10.0.0.0/8,10.0.0.1", Options{}, `nactor.push.trusted-networks: "10.0.0.0/8,10.0.0.1" is not a list of networks such as 10.0.0.0/8,fd00::/8 (conf/application.properties)`},
+		{"nactor.push.trusted-networks=10.0.0.0/8,10.0.0", Options{}, `nactor.push.trusted-networks: "10.0.0.0/8,10.0.0" is not a list of addresses and networks such as 10.0.0.7,10.0.9.0/24,fd00::/8 (conf/application.properties)`},
 		{"server.port=abc", Options{}, `server.port: "abc" is not a port number (conf/application.properties)`},
 		{"", Options{Environ: []string{"SERVER_PORT=70000"}}, `server.port: "70000" is not a port number (environment variable SERVER_PORT)`},
 		{"", Options{Set: []string{"server.port=-1"}}, `server.port: "-1" is not a port number (--set)`},

@@ -18,14 +18,11 @@ const (
 	keyLegacyConsoleAPI = "nacos.core.api.compatibility.console.enabled"
 )
 
-// nacos3Keys are set by the files and the startup script of Nacos 3, and by no earlier version.
-var nacos3Keys = []string{keyMainPort, keyContextPath3, keyDeployment, keyNacosConsolePort}
-
 // ProtectsManagement reports whether these properties turn [Access.Management] on.
 // Either switch of Nacos 3 does, because the v1 and v2 APIs offer all that the v3 API does.
 func (p *Properties) ProtectsManagement() bool {
 	isOn := func(key string) bool { return p.isOn(p.Value(key)) }
-	return isOn(KeyManagementAuth) || isOn(keyAdminAuth) || isOn(keyConsoleAuth)
+	return isOn(KeyManagementAuth) || isOn(keyAdminAuth) || isOn(keyConsoleAuth) || p.managedAsNacos3()
 }
 
 // management reads what requires a login although applications may need none.
@@ -52,9 +49,10 @@ func (r *reader) v3Auth(key string, a *Access) bool {
 	return on || a.Required
 }
 
-// loginDefaults returns the switches of a Java server that sets none. Nacos 3 requires a login for
-// management by default, and from 3.3 on for applications too.
-func (j *javaSettings) loginDefaults() source {
+// securityDefaults returns the switches of a Java server that sets none, where they differ from this
+// server's. Nacos 3 requires a login for management by default, and from 3.3 on for applications too.
+// Its gRPC port, which 1.x lacks, accepts plaintext beside TLS.
+func (j *javaSettings) securityDefaults() source {
 	version := naming.ParseNacosVersion(j.command.Version)
 	values := map[string]string{keyAuth: strconv.FormatBool(version.AtLeast(3, 3))}
 	hasKey := func(key string) bool {
@@ -63,6 +61,10 @@ func (j *javaSettings) loginDefaults() source {
 	if version.AtLeast(3, 0) || slices.ContainsFunc(nacos3Keys, hasKey) {
 		values[keyAdminAuth] = "true"
 		values[keyConsoleAuth] = "true"
+	}
+	hasGRPC := j.command.Version == "" || version.AtLeast(2, 0)
+	if hasGRPC && (isTrue(j.value(keyTLS)) || needsCertificate(j.value(keySSLClientAuth))) {
+		values[keyTLSPlain] = "true"
 	}
 	return source{DefaultSource, values}
 }

@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"nactor/internal/sys/ipaddr"
 )
 
 // parser converts the text of a setting, which is never blank. Its error is an [Error.Problem], and
@@ -107,10 +109,13 @@ func networks(text string) (list []netip.Prefix, err error) {
 			continue
 		}
 		network, err := netip.ParsePrefix(entry)
-		if err != nil {
-			return nil, errors.New("is not a list of networks such as 10.0.0.0/8,fd00::/8")
+		if addr, isAddr := ipaddr.Parse(entry); isAddr {
+			network, err = netip.PrefixFrom(addr, addr.BitLen()), nil
 		}
-		list = append(list, network)
+		if err != nil {
+			return nil, errors.New("is not a list of addresses and networks such as 10.0.0.7,10.0.9.0/24,fd00::/8")
+		}
+		list = append(list, network.Masked())
 	}
 	return list, nil
 }

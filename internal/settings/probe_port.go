@@ -19,8 +19,7 @@ const (
 func (r *reader) probePort(c *Config) int {
 	env := r.p.env
 	_, _, named := env.image(keyNacosConsolePort)
-	required := env["NACOS_AUTH_TOKEN"] != "" && env["NACOS_AUTH_IDENTITY_KEY"] != "" && env["NACOS_AUTH_IDENTITY_VALUE"] != ""
-	if !named && !required || r.isSet(keyConsolePort) || strings.HasPrefix(r.string(keyDeployment), "server") {
+	if !named && !env.hasImageLogins() || r.isSet(keyConsolePort) || strings.HasPrefix(r.string(keyDeployment), "server") {
 		return 0
 	}
 	inContainer := c.Home == imageHome || env["KUBERNETES_SERVICE_HOST"] != ""

@@ -1,15 +1,13 @@
 package settings
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 )
 
 // Nacos 3.3 renamed the settings of storage and authentication. A file may have both names. Unlike
-// in Nacos, the old name wins, and the new names never stop a server or move it away from its data.
+// in Nacos, the old name wins. If the two select different databases, the server does not start.
 
 const (
 	keyPlatform33 = "nacos.plugin.datasource-dialect.type"
@@ -61,43 +59,43 @@ func newSpelling(name string) string {
 	return ""
 }
 
-// ignored says why the new names of a subject are not applied. A field is "" if they are.
-type ignored struct{ database, auth string }
-
 // applyNewNames makes each new name stand in for its old one, unless that is set too.
-func (r *reader) applyNewNames(why ignored, storageFlag string) {
+func (r *reader) applyNewNames() {
 	probe := &reader{p: r.p} // its errors are reported when the setting is read
-	if probe.embedded(storageFlag) && probe.platform() == "" && !strings.EqualFold(r.p.Value(keyPlatform33), "derby") {
-		why.database = "embedded storage was requested. To use the database, remove -p embedded and " + keyEmbedded + " on all nodes" + storageCaution
-	}
-	renamed, skipped := map[string]string{}, map[string][]string{}
+	renamed := map[string]string{}
 	for _, key := range slices.Sorted(maps.Keys(newNames)) {
-		name, reason := newNames[key], why.database
+		name := newNames[key]
 		value, err := r.p.value(name)
 		if value == "" && err == nil {
 			continue
 		}
-		if strings.HasPrefix(name, authPrefix33) {
-			reason = why.auth
-		}
-		// Nodes reject each other's tokens unless their keys agree, so an upgrade must not change the key.
-		if key == keyTokenSecret && !r.p.AuthEnabled() {
-			reason = "the key is generated while " + keyAuth + " is false"
-		}
 		switch old, oldValue := probe.oldValue(key); {
-		case oldValue == "" && reason == "":
+		case oldValue == "" && key == keyTokenSecret && !r.p.AuthEnabled():
+			// Nodes reject each other's tokens unless their keys agree, so an upgrade must not change the key.
+			r.warn(name, "is ignored: the key is generated while "+keyAuth+" is false")
+		case oldValue == "":
 			renamed[key] = name
 			delete(r.p.read, normalizeKey(name)) // so that it gets a warning if no rule reads it
-		case oldValue == "":
-			skipped[reason] = append(skipped[reason], name)
+		case selectDifferently(key, oldValue, value):
+			r.problem(name, selectsAnother(old))
 		case oldValue != value:
 			r.warn(name, "is ignored: it differs from "+old+", which takes precedence. Remove the ignored one")
 		}
 	}
-	for _, reason := range slices.Sorted(maps.Keys(skipped)) {
-		r.warnings = append(r.warnings, fmt.Sprintf("%s: ignored, since %s", strings.Join(skipped[reason], ", "), reason))
-	}
 	r.p.renamed = renamed
+}
+
+// selectDifferently reports whether two values of a setting select different databases.
+func selectDifferently(key, a, b string) bool {
+	switch strings.TrimRight(key, ".0123456789") {
+	case keyPlatform22:
+		return platformOf(a) != platformOf(b)
+	case keyDBURL:
+		return !sameDatabase(a, b)
+	case keyDBNum:
+		return a != b
+	}
+	return false
 }
 
 // oldValue returns the value that the old names give a setting, and the name that does.
@@ -124,38 +122,4 @@ func (r *reader) oldValue(key string) (name, value string) {
 		}
 	}
 	return key, ""
-}
-
-// Load reads all sources. Its error joins all problems, so that an operator can fix them at once.
-func Load(o Options) (*Config, error) {
-	c, err := load(o, ignored{})
-	if c == nil || len(c.Raw.renamed) == 0 {
-		return valid(c, err)
-	}
-	invalid := ""
-	if err != nil {
-		invalid = "these settings are invalid: " + strings.ReplaceAll(err.Error(), "\n", "; ")
-	}
-	var stay string
-	if byNewName := c.Raw.renamed[keyPlatform22] != ""; byNewName && c.Mode == Standalone && o.KeepEmbedded != nil &&
-		o.Storage != string(External) && !strings.EqualFold(c.Raw.Value(keyPlatform33), "derby") {
-		stay = o.KeepEmbedded(c)
-	}
-	if err == nil && stay == "" {
-		return c, nil
-	}
-	for _, why := range []ignored{{stay, ""}, {stay, invalid}, {cmp.Or(stay, invalid), ""}, {cmp.Or(stay, invalid), invalid}} {
-		older, olderErr := load(o, why)
-		if olderErr == nil && (why.database == stay || len(older.Database.Servers) > 0) {
-			return older, nil
-		}
-	}
-	return valid(load(o, ignored{database: stay}))
-}
-
-func valid(c *Config, err error) (*Config, error) {
-	if err != nil {
-		return nil, err
-	}
-	return c, nil
 }

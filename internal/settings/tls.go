@@ -12,7 +12,7 @@ import (
 // TLS configures the encryption of a client port.
 type TLS struct {
 	Enabled         bool
-	AllowPlain      bool // also accept plaintext connections
+	AllowPlain      bool // accept plaintext from all addresses
 	AllowLocalPlain bool // always accept plaintext from this machine, for probes and scripts
 	tlsport.Files
 
@@ -52,7 +52,7 @@ func (r *reader) httpTLS() TLS {
 				r.p.markRead(k.Name)
 			}
 		}
-		return TLS{}
+		return TLS{AllowPlain: true}
 	}
 	t := TLS{
 		Enabled: true, AllowPlain: r.bool(keySSLPlain), AllowLocalPlain: true,
@@ -134,14 +134,27 @@ func (r *reader) httpFiles(clientAuth string) tlsport.Files {
 	return f
 }
 
-// grpcTLS reads the settings of Nacos 2.2 and later.
-func (r *reader) grpcTLS() TLS {
-	t := TLS{Enabled: r.bool(keyTLS), AllowPlain: r.bool(keyTLSPlain)}
+func needsCertificate(clientAuth string) bool { return strings.EqualFold(clientAuth, "need") }
+
+// grpcTLS reads the settings of Nacos 2.2 and later. Unlike in Nacos, plaintext from other machines is
+// no way around TLS on this port, or around the client certificates of the HTTP port, unless it is asked for.
+func (r *reader) grpcTLS(http TLS) TLS {
+	t := TLS{Enabled: r.bool(keyTLS), AllowPlain: r.bool(keyTLSPlain), AllowLocalPlain: r.p.Value(keyTLSPlain) == ""}
 	mutual := r.bool(keyTLSMutual)
+	httpIsMutual := http.Enabled && needsCertificate(r.p.Value(keySSLClientAuth))
+	switch {
+	case !httpIsMutual, t.Enabled && mutual:
+	case t.Enabled, t.AllowPlain:
+		r.warn(keySSLClientAuth, "does not apply to gRPC: to require certificates there too, see docs/authentication.md#tls")
+	default:
+		r.warn(keySSLClientAuth, "closes gRPC to other machines: for 2.x clients, set "+keyTLS+"=true, or accept plaintext with "+keyTLSPlain+"=true")
+	}
 	if !t.Enabled {
-		if mutual || !t.AllowPlain || r.isSet(keyTLSCert) {
+		asksForTLS := mutual || r.isSet(keyTLSCert) || (isFalse(r.p.Value(keyTLSPlain)) && !httpIsMutual)
+		if asksForTLS {
 			r.warn(r.firstSet(keyTLSCert, keyTLSMutual, keyTLSPlain), "has no effect: gRPC is not encrypted unless "+keyTLS+" is true")
 		}
+		t.AllowPlain = t.AllowPlain || !httpIsMutual
 		return t
 	}
 	t.Origin = r.origin(keyTLSCert)
@@ -158,7 +171,7 @@ func (r *reader) grpcTLS() TLS {
 			r.problem(keyTLSMutual, "needs trusted CA certificates: set "+keyTLSClientCA)
 		}
 		if t.AllowPlain {
-			r.warn(keyTLSMutual, "does not stop clients without TLS: once all have their certificates, set "+keyTLSPlain+"=false")
+			r.warn(keyTLSMutual, "does not stop clients without TLS: once all have their certificates, remove "+keyTLSPlain)
 		}
 	}
 	return t

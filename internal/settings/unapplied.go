@@ -2,7 +2,6 @@ package settings
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 )
@@ -54,7 +53,7 @@ func (p *Properties) UnappliedAuth() (out []Unapplied) {
 			}
 		}
 	}
-	return slices.Compact(append(out, p.nacos3Defaults()...))
+	return slices.Compact(out)
 }
 
 // AuthEnabled reports whether these properties turn authentication on.
@@ -73,27 +72,4 @@ func (p *Properties) isImplied(key string) bool {
 
 func isTrue(value string) bool {
 	return slices.Contains([]string{"true", "on", "yes", "1", "y", "t"}, strings.ToLower(strings.TrimSpace(value)))
-}
-
-// nacos3Defaults reports the switches that are on by default in Nacos 3, if the settings may have been
-// written for it. Nothing tells its image's variables from those of 2.x.
-func (p *Properties) nacos3Defaults() []Unapplied {
-	isSet := func(key string) bool { return p.Value(key) != "" }
-	signs33 := slices.Sorted(maps.Values(newNames))
-	signs := slices.Concat(signs33, []string{"NACOS_AUTH_TOKEN"}, nacos3Keys)
-	i := slices.IndexFunc(signs, isSet)
-	switches, suggests := []string{keyAdminAuth, keyConsoleAuth}, "Nacos 3, which requires a login for its admin API and console"
-	advice := ManagementAuthAdvice
-	if i < len(signs33) {
-		advice = EnableAuthAdvice
-		switches, suggests = append(switches, keyAuth), "Nacos 3.3, which requires a login for all of its APIs"
-	}
-	unset := slices.DeleteFunc(switches, func(key string) bool { return isSet(key) || p.isImplied(key) })
-	if i < 0 || len(unset) == 0 {
-		return nil
-	}
-	return []Unapplied{{
-		"authentication is OFF. " + signs[i] + " suggests " + suggests + " by default",
-		advice + ". To keep them open without this warning, set " + strings.Join(unset, " and ") + " to false",
-	}}
 }

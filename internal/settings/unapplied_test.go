@@ -30,15 +30,11 @@ func TestUnappliedAuth(t *testing.T) {
 		{"bin/startup.sh", `secure && JAVA_OPT="${JAVA_OPT} ` + flag + `=true"`, "", "bin/startup.sh"},
 		{"bin/startup.sh", `if [ -n "$A" ]; then JAVA_OPT="` + flag + `=${A}"; fi`, "$A=true", "bin/startup.sh"},
 		{"", "", "$JVM_XMS=1g " + flag + "=true", "variable JVM_XMS"},
-		{"", "", "$NACOS_AUTH_TOKEN=nil", "NACOS_AUTH_TOKEN suggests Nacos 3"},
-		{"", "", keyMainPort + "=8848\n" + keyAdminAuth + "=false", "set " + keyConsoleAuth + " to false"},
-		{"", "", authPrefix33 + "type=nacos\n" + keyAdminAuth + "=false\n" + keyConsoleAuth + "=false", "set " + keyAuth + " to false"},
 
 		{"", "", "", ""},
 		{"", "", on + "\n$NACOS_AUTH_TOKEN=" + "abcdefghijklmnopqrstuvwxyz.0123456789", ""},
-		{"", "", "$NACOS_AUTH_TOKEN=nil\n$NACOS_AUTH_ADMIN_ENABLE=false\n$NACOS_AUTH_CONSOLE_ENABLE=false", ""},
 		{"init.d/custom.properties", off, "", ""},
-		{"conf/application.yml", "a: [", "", ""},
+		{"conf/application-prod.yml", "a: [", "", ""},
 		{"bin/startup.sh", "  # " + flag + "=true", "", ""},
 	} {
 		dir := home(t, nil)

@@ -13,7 +13,7 @@ import (
 // approves.
 type Listener struct {
 	net.Listener
-	Config     *tls.Config
+	Config     *tls.Config                // if nil, the port has no TLS, and serves only those addresses
 	AllowPlain func(remote net.Addr) bool // must not block
 }
 
@@ -51,7 +51,7 @@ func (c *conn) detect() (net.Conn, error) {
 		}
 		var inner net.Conn = &peekedConn{Conn: c.Conn, first: first}
 		switch {
-		case first[0] == recordTypeHandshake:
+		case first[0] == recordTypeHandshake && c.listener.Config != nil:
 			inner = tls.Server(inner, c.listener.Config)
 		case !c.listener.AllowPlain(c.RemoteAddr()):
 			// Explain the failure to HTTP/1 clients. They need the length, because closing with an

@@ -51,7 +51,7 @@ done
 
 step "in place of Nacos 3, with its variables and a health check"
 start swapped 1 -e MODE=standalone -e NACOS_AUTH_TOKEN=nil -e NACOS_AUTH_IDENTITY_KEY=nil -e NACOS_AUTH_IDENTITY_VALUE=nil \
-    --health-cmd 'curl -f http://localhost:8080/v3/console/health/readiness || exit 1' nactor
+    -e NACOS_AUTH_ENABLE=false --health-cmd 'curl -f http://localhost:8080/v3/console/health/readiness || exit 1' nactor
 eventually healthy swapped
 stop swapped
 

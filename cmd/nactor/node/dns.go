@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"slices"
 	"syscall"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"nactor/internal/dns"
 	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
+	"nactor/internal/sys/network"
 	"nactor/internal/sys/socket"
 )
 
@@ -30,6 +32,7 @@ func (n *Node) serveDNS(context.Context) (err error) {
 		return fmt.Errorf("listen for DNS: %w; set %s to an address of this machine", err, settings.KeyDNSAddress)
 	}
 	n.ports.dns.TCP = &socket.ClientListener{Listener: n.ports.dns.TCP, Logger: n.logs.Main}
+	c.AllowedNetworks = slices.Concat(c.AllowedNetworks, n.cfg.Access.Allowed)
 	n.dns = dns.New(dns.Config{DNS: c, Logger: n.logs.Main})
 	n.background(func(ctx context.Context) { n.dns.Serve(ctx, n.ports.dns) })
 	text := fmt.Sprintf("DNS: %s, for the services of namespace %s under .%s", n.ports.dns.TCP.Addr(), n.cfg.DNS.Namespace, n.cfg.DNS.Suffix)
@@ -44,7 +47,7 @@ func (n *Node) attachDNS(context.Context) error {
 		return nil
 	}
 	n.dns.Attach(dns.Node{
-		Registry: n.views, Admission: n.admission,
+		Registry: n.views, Admission: n.admission, Perimeter: &network.Perimeter{Admitted: n.ownNetworks},
 		Ready: func() bool { return n.state.Status().ServesDiscovery() && !n.views.Stale() },
 	})
 	n.background(every(time.Second, n.dns.Refresh))

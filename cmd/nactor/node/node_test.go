@@ -64,7 +64,7 @@ func TestProtectedModeServesOwnNetworks(t *testing.T) {
 		port := strconv.Itoa(proctest.FreePort(t))
 		cfg, err := settings.Load(settings.Options{Home: t.TempDir(), Mode: mode, Storage: "embedded", Environ: []string{}, Set: []string{
 			"server.address=127.0.0.1", "nacos.inetutils.ip-address=127.0.0.1", "server.port=" + port, "nacos.member.list=127.0.0.1:" + port,
-			"nactor.auth.trusted-networks=203.0.113.0/28",
+			"nactor.auth.trusted-networks=203.0.113.0/28", "nactor.auth.allowed-networks=203.0.113.77", "nactor.dns.allowed-networks=203.0.113.200",
 		}})
 		if err != nil {
 			t.Fatal(err)
@@ -73,10 +73,13 @@ func TestProtectedModeServesOwnNetworks(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", mode, err)
 		}
-		for address, served := range map[string]bool{"203.0.113.2": true, "203.0.113.200": false} {
+		for address, served := range map[string]bool{"203.0.113.2": true, "203.0.113.77": true, "203.0.113.200": false} {
 			if err := n.access.CheckPeer(netip.MustParseAddr(address)); (err == nil) != served {
 				t.Errorf("%s, from %s: got %v, want served: %t", mode, address, err, served)
 			}
+		}
+		if n.access.Trusts(netip.MustParseAddr("203.0.113.77")) {
+			t.Errorf("%s: an allowed address is an administrator", mode)
 		}
 		if err := n.Stop(t.Context()); err != nil {
 			t.Errorf("%s: %v", mode, err)

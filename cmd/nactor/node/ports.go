@@ -8,7 +8,6 @@ import (
 	"math"
 	"net"
 	"net/netip"
-	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"nactor/cluster/gossipport"
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/dns"
+	"nactor/internal/logging"
 	"nactor/internal/naming/switchover"
 	"nactor/internal/settings"
 	"nactor/internal/sys/errno"
@@ -106,10 +106,21 @@ func (n *Node) listen(purpose, setting string, port int, t settings.TLS) (net.Li
 	return n.withTLS(purpose, ln, t)
 }
 
-// withTLS adds TLS to a client port, if that is turned on. It closes the port on an error.
+// withTLS adds TLS to a client port, if that is turned on, and limits plaintext. It closes the port on an error.
 func (n *Node) withTLS(purpose string, ln net.Listener, t settings.TLS) (net.Listener, error) {
-	if !t.Enabled {
+	if !t.Enabled && t.AllowPlain {
 		return ln, nil
+	}
+	var logLimit logging.Limiter
+	allowPlain := func(from net.Addr) bool {
+		allowed := t.AllowPlain || t.AllowLocalPlain && n.isLocal(from)
+		if !allowed && logLimit.Allow(time.Now(), time.Minute) {
+			n.logs.Main.Warn("rejected a plaintext connection: see docs/authentication.md#tls", "port", purpose, "from", from)
+		}
+		return allowed
+	}
+	if !t.Enabled {
+		return &tlsport.Listener{Listener: ln, AllowPlain: allowPlain}, nil
 	}
 	certificates, err := tlsport.Load(t.Files, n.logs.Main)
 	if err != nil {
@@ -118,7 +129,6 @@ func (n *Node) withTLS(purpose string, ln net.Listener, t settings.TLS) (net.Lis
 	}
 	n.background(every(tlsport.ReloadInterval, certificates.Refresh))
 	n.ports.certificates = append(n.ports.certificates, certificates)
-	allowPlain := func(from net.Addr) bool { return t.AllowPlain || t.AllowLocalPlain && n.isLocal(from) }
 	return &tlsport.Listener{Listener: ln, Config: certificates.Config(), AllowPlain: allowPlain}, nil
 }
 
@@ -231,10 +241,9 @@ func (n *Node) isLocal(from net.Addr) bool {
 	return ok && (tcp.IP.IsLoopback() || tcp.IP.Equal(net.ParseIP(n.cfg.BindAddress)))
 }
 
-// ownNetworks returns what protected mode serves beside the private networks: the trusted networks,
-// those of this machine's interfaces, and the members of the cluster.
+// ownNetworks returns the addresses of this machine and of the cluster's members, with this machine's IPv6 networks.
 func (n *Node) ownNetworks() []netip.Prefix {
-	all := slices.Concat(n.cfg.Access.Trusted, network.Interfaces())
+	all := network.Own(network.Interfaces())
 	if !n.clustered {
 		return all
 	}

@@ -1,14 +1,12 @@
 package node
 
 import (
-	"context"
 	"fmt"
 	"os"
 	"path/filepath"
 
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/settings"
-	"nactor/persistence/database"
 	"nactor/persistence/file"
 	"nactor/persistence/records"
 )
@@ -26,33 +24,18 @@ func checkDerby(cfg *settings.Config) error {
 		"To keep them, see docs/migration.md#keep-the-address-without-the-database. To start empty, move that directory away", derby))
 }
 
-// KeepEmbedded implements [settings.Options.KeepEmbedded].
-func KeepEmbedded(cfg *settings.Config) (reason string) {
-	lacks := func(path ...string) bool {
-		_, err := os.Stat(filepath.Join(cfg.DataDir(), filepath.Join(path...)))
-		return os.IsNotExist(err)
+// CheckEmbeddedData returns an error if only a name of Nacos 3.3 would move a standalone server from its
+// embedded data to a database. Such a home may have run with that name while it had no effect.
+func CheckEmbeddedData(cfg *settings.Config) error {
+	_, noStore := os.Stat(filepath.Join(cfg.DataDir(), file.DatabaseFile))
+	_, noTables := os.Stat(filepath.Join(cfg.DataDir(), "database", "tables.json"))
+	hasRunOnDatabase := noTables == nil
+	if cfg.DatabaseByNewName == "" || cfg.Mode != settings.Standalone || noStore != nil || hasRunOnDatabase {
+		return nil
 	}
-	if lacks(file.DatabaseFile) {
-		return ""
+	if filled, _ := records.HasPlatformData(cfg.DataDir()); !filled { // the store reports a file that is damaged or in use
+		return nil
 	}
-	filled, err := records.HasPlatformData(cfg.DataDir())
-	switch {
-	case !lacks("database", "tables.json"): // it has run on a database
-		if filled {
-			cfg.Warnings = append(cfg.Warnings, "this home has run on both a database and embedded storage, and now uses the database. "+
-				"To read the configs, namespaces and users of the other, run nactor backup --home while it is stopped")
-		}
-		return ""
-	case filled || err != nil: // the store reports a file that is damaged or in use
-		return "this home has its configs, namespaces or users in embedded storage, and stays on it. " +
-			"To move to the database, see docs/backup.md#move-to-a-database"
-	case !lacks("database"): // an earlier start failed to reach it
-		return ""
-	case len(cfg.Database.Servers) == 0:
-		return "this home has run on embedded storage, and they name no supported database"
-	}
-	if err := database.Check(context.Background(), databaseOptions(cfg.Database), false); err != nil {
-		return fmt.Sprintf("this home has run on embedded storage, and the database cannot be used: %v", err)
-	}
-	return ""
+	return fmt.Errorf("%s selects a database, but this home has its configs, namespaces or users in embedded storage. "+
+		"To keep serving them, remove that setting. To use the database, start once with -p external; see docs/backup.md#move-to-a-database", cfg.DatabaseByNewName)
 }

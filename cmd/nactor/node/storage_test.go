@@ -13,21 +13,20 @@ import (
 	"nactor/persistence/standalone"
 )
 
-// The settings name no database that could be used.
-func TestKeepEmbedded(t *testing.T) {
-	cfg := &settings.Config{Home: t.TempDir()}
-	expect := func(state, want string, err error) {
+func TestDatabaseByNewNameDoesNotHideEmbeddedData(t *testing.T) {
+	cfg := &settings.Config{Home: t.TempDir(), Mode: settings.Standalone, DatabaseByNewName: "nacos.plugin.datasource-dialect.type"}
+	expect := func(state string, refused bool, setup error) {
 		t.Helper()
-		if got := KeepEmbedded(cfg); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
-			t.Fatalf("%s: %q, %v", state, got, err)
+		if err := CheckEmbeddedData(cfg); setup != nil || (err != nil) != refused {
+			t.Fatalf("%s: got %v after %v, want a refusal: %t", state, err, setup, refused)
 		}
 	}
-	expect("a new home", "", nil)
+	expect("a new home", false, nil)
 	store, err := standalone.Open(standalone.Options{Dir: cfg.DataDir()})
-	expect("a running server", "stays on it", err)
-	expect("an empty store", "no supported database", store.Close())
-	copyDir := filepath.Join(cfg.DataDir(), "database")
-	expect("a first start that failed", "", os.Mkdir(copyDir, 0o700))
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect("an empty store", false, store.Close())
 
 	if store, err = standalone.Open(standalone.Options{Dir: cfg.DataDir()}); err != nil {
 		t.Fatal(err)
@@ -36,11 +35,10 @@ func TestKeepEmbedded(t *testing.T) {
 	if err == nil {
 		_, err = lists.CreateNamespace(t.Context(), naming.Namespace{ID: "dev", Name: "dev"})
 	}
-	expect("a namespace", "stays on it", errors.Join(err, store.Close()))
-	expect("a database was used", "", os.WriteFile(filepath.Join(copyDir, "tables.json"), nil, 0o600))
-	if len(cfg.Warnings) != 1 {
-		t.Errorf("warnings about the data left behind: %q", cfg.Warnings)
-	}
+	expect("a namespace", true, errors.Join(err, store.Close()))
+	copyDir := filepath.Join(cfg.DataDir(), "database")
+	expect("a first start that failed", true, os.Mkdir(copyDir, 0o700))
+	expect("a database was used", false, os.WriteFile(filepath.Join(copyDir, "tables.json"), nil, 0o600))
 }
 
 func TestDerbyHomeIsRefused(t *testing.T) {

@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"time"
@@ -162,7 +163,8 @@ func (n *Node) openAccess() {
 		AuditFailures: n.logs.AuditFailures,
 	}
 	if a.Protected {
-		c.Protected = &access.ProtectedMode{Logger: n.logs.Main, OwnNetworks: n.ownNetworks}
+		c.Protected = &access.ProtectedMode{Logger: n.logs.Main}
+		c.Protected.Perimeter.Admitted = func() []netip.Prefix { return slices.Concat(a.Allowed, a.Trusted, n.ownNetworks()) }
 	}
 	if a.Secret != nil {
 		c.Secret = func() (auth.Secret, error) { return a.Secret, nil }

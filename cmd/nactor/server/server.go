@@ -149,10 +149,9 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 	if os.Getenv("GOTRACEBACK") == "" {
 		disableCoreDumps() // they would contain passwords and keys
 	}
-	o.KeepEmbedded = node.KeepEmbedded
 	cfg, err := settings.Load(o)
 	if err == nil {
-		err = cmp.Or(CheckRequired(cfg), cfg.HTTP.Check(), cfg.GRPC.Check())
+		err = cmp.Or(CheckRequired(cfg), node.CheckEmbeddedData(cfg), cfg.HTTP.Check(), cfg.GRPC.Check())
 	}
 	if err != nil {
 		return exit.With(exit.Usage, err)

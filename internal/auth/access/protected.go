@@ -3,50 +3,65 @@ package access
 import (
 	"fmt"
 	"log/slog"
+	"net"
 	"net/netip"
-	"slices"
-	"sync"
+	"strings"
 	"time"
 
 	"nactor/internal/logging"
 	"nactor/internal/sys/ipaddr"
+	"nactor/internal/sys/network"
 )
 
 // ProtectedMode keeps the internet out of a server whose operator has not decided on authentication.
 type ProtectedMode struct {
-	Logger *slog.Logger
-	// OwnNetworks returns the networks that are served although their addresses may be public.
-	OwnNetworks func() []netip.Prefix
+	Logger    *slog.Logger
+	Perimeter network.Perimeter
 
-	mu       sync.Mutex
-	networks []netip.Prefix
-	loadedAt time.Time
 	logLimit logging.Limiter
 }
 
-// networksTTL is how long the result of [ProtectedMode].OwnNetworks is cached.
-const networksTTL = time.Second
+// ClientHeaders are those in which a proxy names its client.
+var ClientHeaders = []string{"x-forwarded-for", "x-real-ip", "forwarded"}
+
+// Protected reports whether the server is in protected mode.
+func (c *Control) Protected() bool { return c.cfg.Protected != nil }
 
 // CheckPeer returns an error if the server is in protected mode, and does not serve an address.
 func (c *Control) CheckPeer(peer netip.Addr) error {
 	p := c.cfg.Protected
-	if p == nil || !ipaddr.IsPublic(peer) || p.isOwn(peer) {
+	if p == nil || p.Perimeter.Contains(peer) {
 		return nil
 	}
 	err := fmt.Errorf("%s is a public address, and this server has no authentication. To serve it, turn authentication on "+
-		"(docs/authentication.md#enable-authentication), or set nacos.core.auth.enabled=false explicitly to serve everyone without a login", peer)
+		"(docs/authentication.md#enable-authentication), add its network to nactor.auth.allowed-networks, "+
+		"or set nacos.core.auth.enabled=false explicitly to serve everyone without a login", peer)
 	if skipped, ok := p.logLimit.AllowWithCount(time.Now(), time.Minute); ok {
 		p.Logger.Warn("rejected a request in protected mode", "reason", err, "earlier", skipped)
 	}
 	return err
 }
 
-func (p *ProtectedMode) isOwn(peer netip.Addr) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if time.Since(p.loadedAt) > networksTTL {
-		p.networks = p.OwnNetworks()
-		p.loadedAt = time.Now()
+// CheckForwarded is [Control.CheckPeer] for each client in the value of one of the [ClientHeaders]. It
+// need not know which proxies to trust, because a forged header can only lock out its sender.
+func (c *Control) CheckForwarded(value string) error {
+	for item := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == ',' || r == ';' || r == ' ' || r == '\t' }) {
+		if client, ok := forwardedClient(item); ok {
+			if err := c.CheckPeer(client); err != nil {
+				return err
+			}
+		}
 	}
-	return slices.ContainsFunc(p.networks, func(n netip.Prefix) bool { return n.Contains(peer) })
+	return nil
+}
+
+// forwardedClient parses an address with or without a port, or the parameter "for" of RFC 7239.
+func forwardedClient(item string) (netip.Addr, bool) {
+	if name, value, isParameter := strings.Cut(item, "="); isParameter && strings.EqualFold(name, "for") {
+		item = strings.Trim(value, `"`)
+	}
+	if host, _, err := net.SplitHostPort(item); err == nil {
+		item = host
+	}
+	return ipaddr.Parse(item)
 }

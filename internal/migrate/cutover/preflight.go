@@ -48,6 +48,7 @@ func (r *replacement) checks() []machine.Check {
 	return []machine.Check{
 		{Name: "method", Run: r.checkHome},
 		{Name: "version", Run: r.checkVersion},
+		{Name: "authentication", Run: r.checkOpen},
 		{Name: "keys", Later: true, Run: func(ctx context.Context) (err error) {
 			r.tokens, err = r.findTokenKey(ctx)
 			return err
@@ -80,6 +81,23 @@ func (r *replacement) checkVersion(ctx context.Context) error {
 	}
 	r.version = state.Version
 	return checkCopyable(r.version)
+}
+
+// checkOpen returns an error if Java requires a login where its replacement would not. No flag overrides it.
+func (r *replacement) checkOpen(ctx context.Context) error {
+	if r.Config.Access.Required {
+		return nil
+	}
+	java := r.localClient()
+	defer java.Close()
+	const unread = ", but the settings that this command can read do not, so Nactor would be open: add %s=true to conf/application.properties on all machines"
+	switch {
+	case java.RequiresLogin(ctx):
+		return fmt.Errorf("this Nacos requires a login"+unread, "nacos.core.auth.enabled")
+	case !r.Config.Access.AdminAPI && java.RequiresAdminLogin(ctx):
+		return fmt.Errorf("this Nacos requires a login for its admin API"+unread, "nacos.core.auth.admin.enabled")
+	}
+	return context.Cause(ctx)
 }
 
 func (r *replacement) checkPorts(ctx context.Context) error {

@@ -477,7 +477,13 @@ func (r *replacement) replaceStopped(ctx context.Context) error {
 				return "", err
 			}
 			r.resumeOthers(ctx)
-			return fmt.Sprintf("%d Java nodes respond", len(javanodes.JavaNodes(r.members))), nil
+			others := javanodes.JavaNodes(r.members)
+			for _, java := range others {
+				if err := r.checkOpen(ctx, java); err != nil {
+					return "", err
+				}
+			}
+			return fmt.Sprintf("%d Java nodes respond", len(others)), nil
 		}},
 		{Name: "install the binary", Run: r.install},
 		{Name: "start the new server", Run: r.start},

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -19,11 +20,25 @@ func Parse(host string) (addr netip.Addr, ok bool) {
 	return addr.Unmap(), err == nil
 }
 
-var carrierGradeNAT = netip.MustParsePrefix("100.64.0.0/10")
+// reserved are the ranges beside the private ones that networks use, and the internet does not route.
+var reserved = []netip.Prefix{
+	netip.MustParsePrefix("100.64.0.0/10"), // carrier-grade NAT
+	netip.MustParsePrefix("192.0.0.0/24"),  // protocol assignments, such as IPv4 over IPv6
+	netip.MustParsePrefix("198.18.0.0/15"), // benchmarks; VPN clients use it
+	netip.MustParsePrefix("240.0.0.0/4"),   // future use; Kubernetes clusters use it
+	netip.MustParsePrefix("2001:2::/48"),   // benchmarks
+	netip.MustParsePrefix("fec0::/10"),     // site-local
+}
 
 // IsPublic reports whether an address may be on the internet.
 func IsPublic(a netip.Addr) bool {
-	return a.IsGlobalUnicast() && !a.IsPrivate() && !carrierGradeNAT.Contains(a)
+	return a.IsGlobalUnicast() && !a.IsPrivate() && !Within(reserved, a)
+}
+
+// Within reports whether one of the networks contains an address.
+func Within(networks []netip.Prefix, a netip.Addr) bool {
+	a = a.Unmap().WithZone("")
+	return slices.ContainsFunc(networks, func(n netip.Prefix) bool { return n.Contains(a) })
 }
 
 // Canonical returns the text that all spellings of a host share: that of RFC 5952, without brackets.

@@ -3,12 +3,14 @@ package socket
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 )
 
@@ -27,7 +29,20 @@ func SameUser(local, peer netip.AddrPort) bool {
 	if !found { // Java uses IPv6 sockets for IPv4 addresses too
 		uid, found = findOwner("tcp6", tableAddr(peer, 16)+" "+tableAddr(local, 16))
 	}
-	return found && (uid == 0 || uid == os.Geteuid())
+	return found && (uid == 0 || uid == os.Geteuid() && !sharedID())
+}
+
+// sharedID reports whether the kernel shows other users under the ID of this process's user.
+var sharedID = sync.OnceValue(func() bool {
+	uidMap, _ := os.ReadFile("/proc/self/uid_map")             // absent without user namespaces
+	overflow, _ := os.ReadFile("/proc/sys/kernel/overflowuid") // systemd's ProcSubset=pid hides it
+	return showsUnmapped(os.Geteuid(), string(uidMap), string(overflow))
+})
+
+// showsUnmapped reports whether an ID stands for the users that a user namespace does not map.
+func showsUnmapped(uid int, uidMap, overflow string) bool {
+	mapsAll := uidMap == "" || slices.Equal(strings.Fields(uidMap), []string{"0", "0", "4294967295"})
+	return !mapsAll && strconv.Itoa(uid) == cmp.Or(strings.TrimSpace(overflow), "65534")
 }
 
 // findOwner returns the user of the open socket with the given ends in one of the kernel's tables.

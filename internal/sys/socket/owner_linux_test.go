@@ -30,3 +30,22 @@ func TestSameUser(t *testing.T) {
 		t.Error("a closed socket, which the kernel lists as root's, is trusted")
 	}
 }
+
+func TestOverflowIDIsNoUser(t *testing.T) {
+	const all, one = "         0          0 4294967295\n", "     65534       1234          1\n"
+	for _, tt := range []struct {
+		uid              int
+		uidMap, overflow string
+		want             bool
+	}{
+		{65534, one, "65534\n", true},
+		{65534, one, "", true},
+		{99, one, "99\n", true},
+		{1000, one, "65534\n", false},
+		{65534, all, "65534\n", false},
+	} {
+		if got := showsUnmapped(tt.uid, tt.uidMap, tt.overflow); got != tt.want {
+			t.Errorf("%+v: got %t", tt, got)
+		}
+	}
+}

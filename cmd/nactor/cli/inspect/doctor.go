@@ -103,10 +103,10 @@ func checkHome(ctx context.Context, home string) ([]doctor.Finding, error) {
 		return nil, err
 	}
 	o, known := server.ProcessOptions(pid)
-	o.Home, o.KeepEmbedded = home, node.KeepEmbedded
+	o.Home = home
 	cfg, err := settings.Load(o)
 	if err == nil && known {
-		err = server.CheckRequired(cfg)
+		err = cmp.Or(server.CheckRequired(cfg), node.CheckEmbeddedData(cfg))
 	}
 	findings := slices.Concat(doctor.Home(cfg, err), doctor.NextBoot(home, pid), doctor.Firewall(home))
 	if properties, err := settings.LoadProperties(o); err == nil { // also if they are invalid, as a Nacos's often are
