@@ -93,6 +93,9 @@ func splitCamel(key string) string {
 	return b.String()
 }
 
+// inKubernetes reports whether the server runs in a pod.
+func (env environment) inKubernetes() bool { return env["KUBERNETES_SERVICE_HOST"] != "" }
+
 // serviceLink reports whether a variable is a service link, which Kubernetes injects into every
 // pod. Without this check, a service called nactor-server would set the port.
 func serviceLink(name, value string) bool {

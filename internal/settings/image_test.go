@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // The variables of Nacos's container images have the same effect as in those images.
@@ -68,5 +69,20 @@ func TestMembersAdviceForHelmChart(t *testing.T) {
 	c := mustLoad(t, Options{Home: t.TempDir(), Environ: []string{"SERVICE_NAME=nacos-hs", "POD_NAMESPACE=default", "EMBEDDED_STORAGE=embedded"}})
 	if advice := c.MembersAdvice(); c.HasMembers() || !strings.Contains(advice, "NACOS_REPLICAS") || !strings.Contains(advice, "NACTOR_CLUSTER_KEY") {
 		t.Error(c.Peers, advice)
+	}
+}
+
+// No other pod takes over from a standalone server, so a delay would only prolong its outage.
+func TestClusterNodeInAPodDelaysItsShutdown(t *testing.T) {
+	const pod = "KUBERNETES_SERVICE_HOST=127.0.0.1 "
+	for variables, want := range map[string]time.Duration{
+		"MODE=cluster":                  0,
+		pod + "MODE=cluster":            5 * time.Second,
+		pod + "MODE=standalone":         0,
+		pod + "NACTOR_SHUTDOWN_DELAY=0": 0,
+	} {
+		if c := mustLoad(t, Options{Home: t.TempDir(), Environ: strings.Fields(variables)}); c.ShutdownDelay != want {
+			t.Errorf("%s: got %v, want %v", variables, c.ShutdownDelay, want)
+		}
 	}
 }

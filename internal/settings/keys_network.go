@@ -9,6 +9,7 @@ import (
 const defaultPort = "8848"
 
 const (
+	keyShutdownDelay  = "nactor.shutdown.delay"
 	keyPort           = "server.port"
 	keyMainPort       = "nacos.server.main.port"
 	keyAddress        = "server.address"
@@ -116,9 +117,10 @@ func networkKeys(c *Config) []Key {
 			Description: "Maximum size of a config's content, in bytes. Can only be raised.",
 		},
 		{
-			Name: "nactor.shutdown.delay", Default: "0",
-			field:       into(&c.ShutdownDelay, millis),
-			Description: "How long the server goes on serving after SIGTERM, in ms. Its readiness probe fails meanwhile, so that load balancers stop routing to it.",
+			Name: keyShutdownDelay, Default: "0",
+			field: into(&c.ShutdownDelay, millis),
+			Description: "How long the server goes on serving after SIGTERM, in ms. Its readiness probe fails meanwhile, so that load balancers stop routing to it. " +
+				"Unset: 5000 for a cluster node in Kubernetes.",
 		},
 		{
 			Name: "nactor.admission.enabled", Default: "true",

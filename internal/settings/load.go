@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"nactor/internal/auth"
 	"nactor/internal/logging"
@@ -131,7 +132,10 @@ func (r *reader) deployment(c *Config, o Options) {
 	}
 }
 
-// cluster reads the members and their keys.
+// podShutdownDelay is how long Kubernetes may go on routing requests to a pod that it is stopping.
+const podShutdownDelay = 5 * time.Second
+
+// cluster reads the settings of a cluster node.
 func (r *reader) cluster(c *Config, o Options) {
 	var err error
 	c.Peers, err = loadMembers(o.Members, r.home, r.p, c.Port)
@@ -139,6 +143,9 @@ func (r *reader) cluster(c *Config, o Options) {
 	c.Join, err = parseMembers(strings.Join(append(o.Join, r.string(keyJoin)), ","), "--join", noPort)
 	r.addError(err)
 	c.BootstrapExpect = r.bootstrapExpect(o.Expect)
+	if r.p.env.inKubernetes() && r.p.Value(keyShutdownDelay) == "" {
+		c.ShutdownDelay = podShutdownDelay
+	}
 	c.ClusterKey = r.string(keyClusterKey)
 	c.GossipKey = r.gossipKey(keyEncryptKey)
 	c.AddressServer = r.addressServer(c.ContextPath, len(c.Peers)+len(c.Join) > 0)

@@ -22,7 +22,7 @@ func (r *reader) probePort(c *Config) int {
 	if !named && !env.hasImageLogins() || r.isSet(keyConsolePort) || strings.HasPrefix(r.string(keyDeployment), "server") {
 		return 0
 	}
-	inContainer := c.Home == imageHome || env["KUBERNETES_SERVICE_HOST"] != ""
+	inContainer := c.Home == imageHome || env.inKubernetes()
 	if !named && (!inContainer || onContainerHost()) { // the port may be another program's that has yet to start
 		r.warnings = append(r.warnings, "port 8080 is not opened in the host's network: if a health check needs it, as for Nacos 3, "+
 			"set NACOS_CONSOLE_PORT=8080; otherwise set it to 0")

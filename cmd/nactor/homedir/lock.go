@@ -10,15 +10,17 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 
 	"nactor/cmd/nactor/exit"
 	"nactor/internal/settings"
-	"nactor/internal/sys/files"
+	"nactor/internal/sys/errno"
 )
 
 // These files identify the server running in a home. PIDFile is locked for the life of the process,
 // so a file left by a killed server, or a reused pid, is not mistaken for a running server. It is
-// truncated on exit but never removed, because a lock on an unlinked file excludes no one.
+// emptied on exit but never removed, because a lock on an unlinked file excludes no one. Both files
+// keep their block on the disk, so that the next start needs no free space for them.
 const (
 	PIDFile  = "nactor.pid"
 	addrFile = "nactor.addr"
@@ -49,30 +51,43 @@ func Acquire(dir string) (*Lock, error) {
 		)
 	}
 	if err == nil {
-		err = writePID(f)
+		err = errors.Join(overwrite(f, strconv.Itoa(os.Getpid())), overwriteFile(filepath.Join(dir, addrFile), ""))
 	}
-	if err == nil {
-		err = files.Remove(filepath.Join(dir, addrFile))
-	}
-	if err != nil {
+	if err != nil && !errno.Is(err, syscall.ENOSPC, syscall.EDQUOT) { // only the lock matters
 		f.Close()
 		return nil, exit.With(exit.Data, fmt.Errorf("data directory: %w", err))
 	}
 	return &Lock{dir, f}, nil
 }
 
-func writePID(f *os.File) error {
-	if err := f.Truncate(0); err != nil {
+// overwrite replaces the line in a file. Until the line is complete, [lineOf] finds none.
+func overwrite(f *os.File, line string) error {
+	if err := f.Truncate(1); err != nil {
 		return err
 	}
-	_, err := f.WriteAt([]byte(strconv.Itoa(os.Getpid())+"\n"), 0)
+	_, err := f.WriteAt([]byte(line+"\n"), 0)
 	return err
+}
+
+func overwriteFile(path, line string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	return errors.Join(overwrite(f, line), f.Close())
+}
+
+func lineOf(text []byte) string {
+	if line, complete := strings.CutSuffix(string(text), "\n"); complete {
+		return strings.TrimSpace(line)
+	}
+	return ""
 }
 
 // WriteAddr records the server's listen address for the other commands.
 func (h *Lock) WriteAddr(addr string) error {
-	if err := files.WriteAtomic(filepath.Join(h.dir, addrFile), []byte(addr+"\n"), 0o644); err != nil {
-		return fmt.Errorf("write the address file: %w", err)
+	if err := overwriteFile(filepath.Join(h.dir, addrFile), addr); err != nil {
+		return fmt.Errorf("commands cannot find this server by its home, and need --server: %w", err)
 	}
 	return nil
 }
@@ -80,8 +95,8 @@ func (h *Lock) WriteAddr(addr string) error {
 // Release unlocks the data directory.
 func (h *Lock) Release() {
 	// Errors are harmless: only the lock matters, and closing the file releases it.
-	_ = files.Remove(filepath.Join(h.dir, addrFile))
-	_ = h.lock.Truncate(0)
+	_ = h.WriteAddr("")
+	_ = overwrite(h.lock, "")
 	_ = h.lock.Close()
 }
 
@@ -123,7 +138,7 @@ func RunningServer(dir string) (pid int, addr string, err error) {
 		if err != nil {
 			return 0, "", err
 		}
-		if pid, err = strconv.Atoi(strings.TrimSpace(string(text))); err != nil {
+		if pid, err = strconv.Atoi(lineOf(text)); err != nil {
 			return 0, "", fmt.Errorf("%s is locked but contains no valid pid: %w", f.Name(), err)
 		}
 	}
@@ -131,5 +146,5 @@ func RunningServer(dir string) (pid int, addr string, err error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return 0, "", err
 	}
-	return pid, strings.TrimSpace(string(text)), nil
+	return pid, lineOf(text), nil
 }

@@ -48,16 +48,50 @@ const (
 	lossOfReturn  = "Java's first lists are incomplete, so calls between applications can fail"
 )
 
-// findFirewall sets the tool, or returns an error that says how to allow its use.
-func (c *command) findFirewall(loss string) (err error) {
-	if c.tool == "" {
-		c.tool, err = firewall.Find(c.ruleName())
-	}
-	if err == nil {
+// findFirewall sets the tool, or returns an error that says why the command cannot use a rule.
+func (c *command) findFirewall(loss string) error {
+	if c.tool != "" {
 		return nil
 	}
-	return machine.Usagef("this command keeps clients from Java with a firewall rule, and cannot add one:\n%w\n%s\nOr add --firewall=false on all machines: then %s",
-		err, firewallAdvice(os.Geteuid(), firewall.Denied()), loss)
+	without := "Or add --firewall=false on all machines: then " + loss
+	tool, err := firewall.Find(c.ruleName())
+	if err != nil {
+		return machine.Usagef("this command keeps clients from Java with a firewall rule, and cannot add one:\n%w\n%s\n%s",
+			err, firewallAdvice(os.Geteuid(), firewall.Denied()), without)
+	}
+	seen, err := sourceSeenAt(c.Config.IP)
+	if err == nil && seen != ownSource { // after an error, the next request to Java says more
+		return machine.Usagef("this command keeps clients from Java with a firewall rule that admits only %s, but NAT on this machine turns that address into %s, "+
+			"so the rule would block the command too.\nLimit the masquerade or SNAT rule to the outgoing interface, as with -o eth0.\n%s", ownSource, seen, without)
+	}
+	c.tool = tool
+	return nil
+}
+
+// sourceSeenAt returns the source address that a local server at an IP address sees of [dialAsOwn].
+func sourceSeenAt(ip string) (netip.Addr, error) {
+	ln, err := net.Listen("tcp4", net.JoinHostPort(ip, "0"))
+	if err != nil { // dialAsOwn has the same fallback
+		ln, err = net.Listen("tcp4", "127.0.0.1:0")
+	}
+	if err != nil {
+		return netip.Addr{}, err
+	}
+	defer ln.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), probeTimeout)
+	defer cancel()
+	defer context.AfterFunc(ctx, func() { ln.Close() })()
+	client, err := dialAsOwn(ctx, ln.Addr().String())
+	if err != nil {
+		return netip.Addr{}, err
+	}
+	defer client.Close()
+	server, err := ln.Accept()
+	if err != nil {
+		return netip.Addr{}, err
+	}
+	defer server.Close()
+	return server.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap(), nil
 }
 
 // firewallAdvice says how a user gets a tool, of which some programs may be installed but denied.
@@ -77,5 +111,6 @@ func firewallAdvice(uid int, programs []string) string {
 	for _, program := range programs {
 		advice += fmt.Sprintf("\n  %s ALL=(root) NOPASSWD: %s", machine.UserName(uid), program)
 	}
-	return advice
+	return advice + "\nThat gives the user nearly all rights of root, because it permits any arguments: they can remove the firewall, and have root open any file. " +
+		"Remove it as soon as this command has ended."
 }

@@ -43,16 +43,24 @@ const (
 	checkFence fenceOrder = "check" // the batch is the last, and counts only if the fence has held since it was raised
 )
 
+// fenceTool is the part of [firewall.Tool] that a fence needs.
+type fenceTool interface {
+	Raise(f firewall.Fence, limit time.Duration) (until time.Time, err error)
+	Extend(f firewall.Fence, limit time.Duration) (until time.Time, err error)
+	Intact(name string) error
+	Remove(name string) error
+}
+
 // fence keeps all but this command from the local Java node. Safe for concurrent use.
 type fence struct {
 	mu    sync.Mutex
-	tool  firewall.Tool
+	tool  fenceTool
 	rule  firewall.Fence
 	until time.Time // zero unless the rule may exist
 	stops []func()
 }
 
-func (f *fence) raise(tool firewall.Tool, rule firewall.Fence) error {
+func (f *fence) raise(tool fenceTool, rule firewall.Fence) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.tool, f.rule = tool, rule

@@ -121,13 +121,21 @@ func (u operator) checkSudo(ctx context.Context, args []string) error {
 	return nil
 }
 
-var escapeForSudoers = strings.NewReplacer(`\`, `\\`, ",", `\,`, ":", `\:`, "=", `\=`)
+// escapeForSudoers escapes what sudoers, or its matching of wildcards, would interpret. Both remove a backslash.
+var escapeForSudoers = strings.NewReplacer(
+	`\`, `\\\\`, ",", `\,`, ":", `\:`, "=", `\=`, "#", `\#`,
+	"*", `\*`, "?", `\?`, "[", `\[`, "]", `\]`, "^", `\^`,
+)
 
 func (u operator) sudoersAdvice(runAs string, words []string) string {
 	words = slices.Clone(words)
 	if path, err := exec.LookPath(words[0]); err == nil {
 		words[0] = path
 	}
-	return fmt.Sprintf("with visudo, add the line '%s ALL=(%s) NOPASSWD: %s' after the user's other rules",
-		u.name, runAs, escapeForSudoers.Replace(strings.Join(words, " ")))
+	command := escapeForSudoers.Replace(strings.Join(words, " "))
+	if len(words) == 1 {
+		command += ` ""` // without that, it may have any arguments
+	}
+	return fmt.Sprintf("with visudo, add the line '%s ALL=(%s) NOPASSWD: %s' after the user's other rules. "+
+		"It permits only that command, but gives all rights of %[2]s to whoever can edit a program, script or unit that the command runs as %[2]s", u.name, runAs, command)
 }

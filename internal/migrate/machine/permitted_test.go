@@ -38,6 +38,8 @@ func TestCheckPermitted(t *testing.T) {
 		{line: "/etc/init.d/nacos restart", owner: unit(true), want: "denied"},
 		{line: "/etc/init.d/nacos restart"},
 		{line: "supervisorctl -c /a restart g:nacos", want: `NOPASSWD: supervisorctl -c /a restart g\\:nacos`},
+		{line: "sudo supervisorctl restart 'g:*' 'a?[1]'", want: regexp.QuoteMeta(`restart g\:\* a\?\[1\]'`)},
+		{line: "sudo /opt/restart", want: `NOPASSWD: /opt/restart ""'.*all rights of root`},
 		{line: "supervisorctl -c /a restart nacos", allowed: "supervisorctl -c /a pid"},
 		{line: "sudo -n " + bare, allowed: bare},
 		{line: "sudo " + bare, allowed: bare},
