@@ -283,13 +283,6 @@ func (r *request) fromDirectory() bool {
 	return len(r.Request.Header.Peek(configs.DirectoryHeader)) > 0
 }
 
-// fromOldApply reports whether the config apply of 0.8.0 has sent a publication. Unlike that release's
-// other commands, it always sends both a condition and all attributes, and never a cause.
-func (r *request) fromOldApply() bool {
-	hasCause := len(r.Request.Header.Peek(events.CauseHeader)) > 0
-	return bytes.HasPrefix(r.UserAgent(), []byte("Nactor/0.8.")) && r.casMD5() != "" && r.has("effect") && !hasCause
-}
-
 // editor returns what executes the request's changes to configs. It reads parameters.
 func (r *request) editor() center.Editor { return r.s.cfg.Configs.Editor(r.author(), r.note) }
 
@@ -300,7 +293,7 @@ func (r *request) publishConfig() error {
 	content := r.springString("content")
 	p := configs.NewPublish(r.configKey(), content, r.publishParam)
 	p.CAS, p.MayBePlain = r.casMD5(), true
-	if r.fromDirectory() || r.fromOldApply() { // an update of a plan must not undo a deletion since
+	if r.fromDirectory() { // an update of a plan must not undo a deletion since
 		p.Source, p.MustExist = configs.Applied, p.CAS != "" && p.CAS != configs.AbsentMD5
 	}
 	editor := r.editor()
