@@ -97,6 +97,20 @@ func SplitTags(list string) []string {
 	return firstWords(strings.SplitSeq(list, ","), columnLimits.tags+1)
 }
 
+// SplitDistinctTags is like [SplitTags], but returns a repeated tag only once.
+func SplitDistinctTags(list string) []string {
+	distinct := func(yield func(string) bool) {
+		seen := map[string]bool{}
+		for tag := range strings.SplitSeq(list, ",") {
+			if tag = strings.TrimSpace(tag); !seen[tag] && !yield(tag) {
+				return
+			}
+			seen[tag] = true
+		}
+	}
+	return firstWords(distinct, columnLimits.tags+1)
+}
+
 // SplitAddresses splits a list of addresses as users type it: separated by white space, commas or
 // semicolons, including the Chinese ones. It stops once there are too many to be valid.
 func SplitAddresses(list string) []string {

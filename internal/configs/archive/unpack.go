@@ -306,7 +306,7 @@ func (u *unpacker) add(name string, d *metadataEntry) {
 			*field.to = new(string(field.value))
 		}
 	}
-	if tags := configs.SplitTags(string(d.Tags)); len(tags) > 0 {
+	if tags := configs.SplitDistinctTags(string(d.Tags)); len(tags) > 0 {
 		p.Tags = &tags
 	}
 	if err == nil && strings.TrimSpace(content) == "" {

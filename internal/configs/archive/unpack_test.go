@@ -167,6 +167,15 @@ func TestInvalidFilesAreSkipped(t *testing.T) {
 	}
 }
 
+// However often a tag is repeated, it hides none of the later tags.
+func TestRepeatedTagsCountOnce(t *testing.T) {
+	meta := "metadata:\n- {dataId: a, group: G, configTags: '" + strings.Repeat("red, blue,red,", 1000) + "green'}\n"
+	list, skipped, err := Unpack(zipped(t, entries{"G/a", "1", ".metadata.yml", meta}, nil), "")
+	if got := describe(list); got != "G/a(text)=1 tags red,blue,green" {
+		t.Errorf("%.100s, skipped %q, %v", got, skipped, err)
+	}
+}
+
 // Metadata that would take far more memory than its size is rejected.
 func TestMetadataBombs(t *testing.T) {
 	for name, metadata := range map[string]entries{
