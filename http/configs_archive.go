@@ -372,7 +372,13 @@ func (r *request) readClones(clones []clone, missing *[]string) importList {
 			}
 			if source == nil {
 				*missing = append(*missing, strconv.FormatInt(c.id, 10))
-			} else if !yield(source.Copy(c.to.Namespace, c.to.Group, c.to.DataID), nil) {
+				continue
+			}
+			p := source.Copy(c.to.Namespace, c.to.Group, c.to.DataID)
+			if target := r.s.cfg.Configs.Entry(c.to); target != nil && target.Main != nil {
+				p.Tags = nil // as in Nacos, an overwritten config keeps its tags
+			}
+			if !yield(p, nil) {
 				return
 			}
 		}

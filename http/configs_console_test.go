@@ -16,7 +16,7 @@ func TestConsoleConfigEndpoints(t *testing.T) {
 	r.registry.namespaces = []naming.Namespace{{ID: "prod"}}
 	r.publish(t, "dataId=new.txt&group=G&content=a")
 	r.publish(t, "dataId=same.txt&group=G&content=a")
-	r.publish(t, "dataId=other.txt&group=G&content=a&config_tags=red")
+	r.publish(t, "dataId=other.txt&group=G&content=a&desc=red")
 	r.publish(t, "dataId=same.txt&group=G&content=a&tenant=prod")
 	r.publish(t, "dataId=other.txt&group=G&content=b&tenant=prod")
 	r.publish(t, "dataId=same.txt&group=G&content=c&tag=green")
@@ -31,7 +31,7 @@ func TestConsoleConfigEndpoints(t *testing.T) {
 		{"POST", preview, cloneBody, `"items":[{"dataId":"new.txt","group":"G","exists":false,"same":false,"fingerprint":"`},
 		{"POST", preview, cloneBody, `{"dataId":"same.txt","group":"G","exists":true,"same":true,"sameContent":true,"fingerprint":"`},
 		{"POST", preview, cloneBody, `{"dataId":"other.txt","group":"G","exists":true,"same":false,` +
-			fmt.Sprintf(`"oldMd5":%q,"newMd5":%q,"details":[{"name":"config_tags","old":"","new":"red"}],`, configs.MD5("b"), configs.MD5("a"))},
+			fmt.Sprintf(`"oldMd5":%q,"newMd5":%q,"details":[{"name":"desc","old":"","new":"red"}],`, configs.MD5("b"), configs.MD5("a"))},
 		{"POST", preview, `[{"cfgId":"999"}]`, `"items":[],"missingIds":["999"]`},
 		{"GET", "/v1/cs/configs?dataId=other.txt&group=G&tenant=prod", "", "b"}, // a preview changes nothing
 		{"GET", "/v1/cs/configs/releases?dataId=same.txt&group=G", "", `"data":[{"tag":"","betaIps":"10.0.0.5","type":"text",`},

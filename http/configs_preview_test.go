@@ -93,6 +93,22 @@ func TestPreviewedWrite(t *testing.T) {
 	}
 }
 
+// A new copy gets the tags of its source, but an overwritten config keeps its own, even if it has none.
+func TestCloneKeepsTheTagsOfItsTarget(t *testing.T) {
+	r := newPreviewRig(t)
+	for _, dataID := range []string{"new", "same", "other"} {
+		r.publish(t, "group=G&content=a&config_tags=dev&dataId="+dataID)
+	}
+	r.publish(t, "group=G&content=b&config_tags=prod&dataId=other&tenant=prod")
+	r.preview(t, "clone")("OVERWRITE")
+	for dataID, tags := range map[string]string{"new": "dev", "same": "", "other": "prod"} {
+		c, _ := r.service.Read(configs.Name{Key: configs.NewKey("prod", "G", dataID)})
+		if c == nil || c.Content != "a" || strings.Join(c.Tags, ",") != tags {
+			t.Errorf("%s is %+v, want the tags %q", dataID, c, tags)
+		}
+	}
+}
+
 func TestChangeSincePreviewWritesNothing(t *testing.T) {
 	const target, source = configsPath + "?group=G&tenant=prod&dataId=", configsPath + "?group=G&dataId="
 	for name, meanwhile := range map[string][]string{

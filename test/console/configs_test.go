@@ -165,7 +165,7 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 	s := proctest.Start(t, t.TempDir())
 	mustSend(t, s.Addr, "POST", "/v1/console/namespaces?customNamespaceId=prod&namespaceName=Production")
 	for _, config := range []string{
-		"a.yaml&config_tags=red&content=a:+1", "b.yaml&config_tags=red&content=b:+1", "c.yaml&content=c:+1", "b.yaml&content=b:+0&tenant=prod",
+		"a.yaml&config_tags=red&content=a:+1", "b.yaml&config_tags=red&desc=second&content=b:+1", "c.yaml&content=c:+1", "b.yaml&content=b:+0&tenant=prod",
 		"b.yaml&content=b:+2&tenant=prod&tag=green", "a.yaml&content=a:+2&tag=green",
 	} {
 		mustSend(t, s.Addr, "POST", "/v1/cs/configs?group=SHOP&type=yaml&dataId=%s", config)
@@ -184,7 +184,7 @@ func TestCloneAndDeleteConfigs(t *testing.T) {
 	p.waitForText("These configurations have a gray release.")
 	p.eval("document.querySelector('dialog summary').click()")
 	p.waitForDiff("b: 0", "b: 1")
-	p.waitForText("Tags: – → red")
+	p.waitForText("Description: – → second")
 	p.checkFits("clone")
 	p.click("Clone")
 	p.waitForText("2 cloned")
