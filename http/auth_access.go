@@ -253,7 +253,7 @@ func (r *request) credentials() access.Credentials {
 // deny responds with 403 as Nacos's auth filter does, records the denial, and returns false.
 func (r *request) deny(err error) bool {
 	r.s.cfg.Access.AuditDenial(r.caller.Name, r.remoteIP(), string(r.Method())+" "+errdefs.Excerpt(string(r.Path())), err)
-	r.springError(fasthttp.StatusForbidden, r.explainDenial(err))
+	r.forbid(r.explainDenial(err))
 	r.setDenialHeader(err)
 	return false
 }

@@ -13,23 +13,36 @@ import (
 
 var opRaftCommand = op(coreArea, admin, (*request).raftCommand)
 
-const onlyTransferLeader = `not supported: raft membership follows the node list, and snapshots are automatic; ` +
-	`the only command is {"command":"transferLeader","value":"ip:port"}`
+const (
+	transferLeaderExample = `{"command":"transferLeader","value":"ip:port"}`
+	onlyTransferLeader    = "not supported: raft membership follows the node list, and snapshots are automatic; " +
+		"the only command is " + transferLeaderExample
+)
 
 // raftCommand executes Nacos's transferLeader. It ignores groupId, because there is one raft group.
 func (r *request) raftCommand() error {
 	var body struct{ Command, Value string }
-	inCoreFormat := r.api.version < 3 // a failure has HTTP status 200 and code 500
-	if err := json.Unmarshal(r.Request.Body(), &body); err != nil || body.Command != "transferLeader" {
-		if inCoreFormat {
+	err := json.Unmarshal(r.Request.Body(), &body)
+	supported := err == nil && body.Command == "transferLeader"
+	inCoreFormat := !r.isV3() // a failure has HTTP status 200 and code 500
+	switch {
+	case inCoreFormat:
+		if !supported {
 			return r.respondCode(fasthttp.StatusInternalServerError, onlyTransferLeader, nil)
 		}
+	case err != nil:
+		return r.unreadableBody("give a command, as in " + transferLeaderExample)
+	case body.Command == "":
+		return errMissing("Raft command is required.")
+	case body.Value == "":
+		return errMissing("Raft command value is required.")
+	case !supported:
 		r.notImplemented(onlyTransferLeader)
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), timeouts.Request)
 	defer cancel()
-	err := r.s.cfg.Members.TransferLeader(ctx, body.Value)
+	err = r.s.cfg.Members.TransferLeader(ctx, body.Value)
 	switch {
 	case err == nil:
 		r.note(audit.New("leader.transfer").With("member", errdefs.Excerpt(body.Value)))

@@ -78,6 +78,10 @@ const (
 func (r *request) configKey() configs.Key {
 	k := configs.NewKey(r.stringOr("tenant", ""), "", r.springString("dataId"))
 	k.Group = r.springString("group")
+	r.blankIsMissing("dataId", "group")
+	if r.isV3() && configs.CheckNamespace(k.Namespace) != nil { // its message has the parameter's v1 name
+		r.setErr(errdefs.Invalid("invalid namespaceId : %s", errdefs.Excerpt(k.Namespace)))
+	}
 	if r.err == nil {
 		r.setErrIf(k.Check())
 	}
@@ -291,6 +295,7 @@ func (r *request) publishConfig() error {
 	r.springString("dataId")
 	r.springString("group")
 	content := r.springString("content")
+	r.blankIsMissing("content")
 	p := configs.NewPublish(r.configKey(), content, r.publishParam)
 	p.CAS, p.MayBePlain = r.casMD5(), true
 	if r.fromDirectory() { // an update of a plan must not undo a deletion since

@@ -281,6 +281,8 @@ func (r *request) importConfigs() error {
 		}
 	}
 	switch {
+	case errors.Is(err, archive.ErrNoArchive) && r.isV3() && r.file != nil: // Nacos 3 finds no metadata in it
+		return r.rejectImport(codeBadMetadata)
 	case errors.Is(err, archive.ErrNoArchive):
 		return r.rejectImport(codeEmptyImport)
 	case errors.Is(err, archive.ErrBadMetadata):
@@ -317,7 +319,7 @@ func (r *request) cloneConfigs() error {
 		Fingerprint string
 	}
 	if err := jsonlimit.Unmarshal(r.Request.Body(), &requested); err != nil {
-		return errdefs.Invalid(`the body must list the configs to clone, as in [{"cfgId":"1"}]`)
+		return r.unreadableBody(`list the configs to clone, as in [{"cfgId":"1"}]`)
 	}
 	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
 		return err

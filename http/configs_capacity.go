@@ -44,25 +44,37 @@ type capacityResponse struct {
 }
 
 // capacityScope reads the scope of a capacity request: a group ("" for the whole cluster) or a
-// namespace. If the parameters are invalid, problem is the message for the response envelope.
-func (r *request) capacityScope() (s configs.Scope, problem string) {
+// namespace. If the parameters are invalid, problem is for [request.rejectCapacity].
+func (r *request) capacityScope() (s configs.Scope, problem error) {
 	group, tenant := r.paramOrNil("group"), r.paramOrNil("tenant")
 	switch {
-	case group == nil && tenant == nil:
-		return s, "The parameter group and tenant cannot be empty at the same time"
 	case group != nil:
-		return configs.Scope{Group: *group}, ""
+		return configs.Scope{Group: *group}, nil
+	case r.isV3() && len(r.raw("tenant")) == 0:
+		return s, errMissing("At least one of the parameters (groupName or namespaceId) must be provided")
+	case tenant == nil:
+		return s, errdefs.Invalid("The parameter group and tenant cannot be empty at the same time")
 	case configs.Namespace(*tenant) == "":
-		return s, "tenant cannot be an empty string"
+		return s, r.onV3(errdefs.Invalid("the public namespace has no capacity of its own: send groupName instead"),
+			errdefs.Invalid("tenant cannot be an empty string"))
 	}
-	return configs.Scope{Namespace: *tenant}, ""
+	return configs.Scope{Namespace: *tenant}, nil
+}
+
+// rejectCapacity responds to invalid parameters. The v1 API has an envelope for that, with data in it.
+func (r *request) rejectCapacity(problem error, data any) error {
+	if r.isV3() {
+		return problem
+	}
+	r.SetStatusCode(fasthttp.StatusBadRequest)
+	return r.respondCode(fasthttp.StatusBadRequest, problem.Error(), data)
 }
 
 // countedConfigs returns the configs that the figures of a capacity request count.
 func (r *request) countedConfigs() []configs.Key {
 	scope, problem := r.capacityScope()
 	switch {
-	case problem != "":
+	case problem != nil:
 		return nil // the handler reports it
 	case scope == configs.Scope{}:
 		return keyPattern("*", "", "")
@@ -87,9 +99,8 @@ func (r *request) showCapacity() error {
 	if r.err != nil {
 		return r.err
 	}
-	if problem != "" {
-		r.SetStatusCode(fasthttp.StatusBadRequest)
-		return r.restResult(fasthttp.StatusBadRequest, problem, nil)
+	if problem != nil {
+		return r.rejectCapacity(problem, nil)
 	}
 	c, used, err := r.s.cfg.Configs.Capacity(scope)
 	if err != nil {
@@ -130,12 +141,11 @@ func (r *request) setCapacity() error {
 	if r.err != nil {
 		return r.err
 	}
-	if problem == "" && len(given) == 0 {
-		problem = "The parameters quota, maxSize, maxAggrCount, maxAggrSize cannot be empty at the same time"
+	if problem == nil && len(given) == 0 {
+		problem = errMissing("The parameters quota, maxSize, maxAggrCount, maxAggrSize cannot be empty at the same time")
 	}
-	if problem != "" {
-		r.SetStatusCode(fasthttp.StatusBadRequest)
-		return r.restResult(fasthttp.StatusBadRequest, problem, false)
+	if problem != nil {
+		return r.rejectCapacity(problem, false)
 	}
 	action := audit.New("capacity.set").WithOptional("group", scope.Group).WithOptional("tenant", scope.Namespace)
 	for i, param := range params {

@@ -45,6 +45,7 @@ func (r *request) keyOf(name []byte) naming.Key {
 		return naming.Key{}
 	}
 	if len(name) == 0 {
+		r.blankIsMissing("serviceName")
 		r.setErr(errdefs.Invalid("Param 'serviceName' is illegal, it should be format as 'groupName@@serviceName'"))
 		return naming.Key{}
 	}

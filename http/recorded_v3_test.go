@@ -242,7 +242,7 @@ var v3Differences = map[string][]string{
 	},
 	"malformed or mistyped input is a client error: 400": {
 		"login: nothing", "config.list: page x", "client.beat: bad flag", "client.register: bad metadata", "service.create: bad metadata",
-		"metadata.put: malformed list", "switches.set: bad number",
+		"metadata.put: malformed list",
 	},
 	"a rejected change of accounts gets 400 with the reason, not an empty 200": {
 		"user.create: exists", "user.delete: administrator", "role.create: absent user", "role.create: ROLE_ADMIN",

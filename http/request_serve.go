@@ -46,7 +46,7 @@ func (r *request) serve(rt *endpoint) {
 		return
 	}
 	if err := r.checkOrigin(); err != nil {
-		r.springError(fasthttp.StatusForbidden, err.Error())
+		r.forbid(err.Error())
 		return
 	}
 	if r.hiddenByJava() {

@@ -117,6 +117,7 @@ const envelope = `{"code":0,"message":"success","data":`
 // Error codes of the v2 and v3 APIs. Each has a fixed message; the details go in the data field.
 const (
 	codeMissingParameter  = 10000
+	codeAccessDenied      = 10001
 	codeBadParameter      = 20002
 	codeResourceNotFound  = 20004
 	codeConflict          = 20005
@@ -155,9 +156,9 @@ var codeMessages = map[int]string{
 	50001:                 "MCP server version not found",
 
 	codeNoNamespace:  "namespace not exist",
-	codeBadMetadata:  "imported metadata is invalid",
-	codeEmptyImport:  "imported file data is empty",
-	codeNoneSelected: "no configuration selected",
+	codeBadMetadata:  "Imported metadata is invalid",
+	codeEmptyImport:  "Imported file data is empty",
+	codeNoneSelected: "No configuration selected",
 }
 
 // rejecting returns the operation with a code attached to the errors with which it rejects a
@@ -181,7 +182,7 @@ func (r *request) missing(param string, v1 error) error {
 	if name := r.api.names[param]; name != "" {
 		param = name
 	}
-	return codedError{codeMissingParameter, errdefs.Invalid("required parameter '%s' is missing", param)}
+	return r.onV3(errMissing("Required parameter '%s' is not present", param), errMissing("required parameter '%s' is missing", param))
 }
 
 // failV2 writes a v2 error response. The caller has set a default status.
@@ -208,8 +209,7 @@ func (r *request) failV2(err error) {
 	b := wire.AppendString(append(r.begin(), `{"code":`+itoa(code)+`,"message":`...), codeMessages[code])
 	b = wire.AppendString(append(b, `,"data":`...), printable(err.Error()))
 	if code == codeMissingParameter && bytes.Contains(r.Path(), []byte("/v3/auth/")) { // Nacos leaves this error to Spring
-		b = r.appendSpringStatus(append(b, ','))
-		b = wire.AppendString(append(b, `,"path":`...), errdefs.Excerpt(string(r.Path())))
+		b = r.appendSpringFields(b)
 	}
 	r.json(append(b, '}'))
 }

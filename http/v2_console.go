@@ -86,7 +86,13 @@ func (r *request) listIDs() error { return r.result([]string{}) }
 func (r *request) setLogLevelV2() error {
 	var in struct{ LogName, LogLevel string }
 	if err := json.Unmarshal(r.Request.Body(), &in); err != nil {
-		return errdefs.Invalid(`the body must give a log name and a level, as in {"logName":"core","logLevel":"DEBUG"}`)
+		return r.unreadableBody(`give a log name and a level, as in {"logName":"core","logLevel":"DEBUG"}`)
+	}
+	if r.isV3() && strings.TrimSpace(in.LogLevel) == "" {
+		if in.LogName == "" {
+			return errMissing("Log name is required. Log level is required.")
+		}
+		return errMissing("Log level is required.")
 	}
 	if err := r.logLevel(coreLog(in.LogName), in.LogLevel); err != nil {
 		return err

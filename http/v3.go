@@ -4,8 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/valyala/fasthttp"
-
 	"nactor/internal/errdefs"
 )
 
@@ -29,7 +27,7 @@ func v3API(group apiGroup) *api {
 			"group": "groupName", "config_tags": "configTags", "config_detail": "configDetail",
 			"hasIpCount": "ignoreEmptyService", "keyword": "address",
 		},
-		codes: map[int]int{codeNoNamespace: codeNamespaceNotFound, fasthttp.StatusBadRequest: codeMissingParameter},
+		codes: map[int]int{codeNoNamespace: codeNamespaceNotFound},
 	}
 }
 
@@ -53,7 +51,7 @@ func v3Routes() []route {
 		admin.routes(below("/v3/admin", slices.Concat(v3SharedRows(), v3AdminRows()))),
 		console.routes(below("/v3/console", slices.Concat(v3SharedRows(), v3ConsoleRows()))),
 		console.bare().routes([]row{{get, "/v3/console/server/state", opServerState.by((*request).serverStateV3)}}),
-		console.renaming("tenant", "targetNamespaceId").routes([]row{{post, "/v3/console/cs/config/clone", opCloneConfigs}}),
+		console.renaming("tenant", "targetNamespaceId").routes([]row{{post, "/v3/console/cs/config/clone", opCloneConfigs.rejecting(codeBadParameter)}}),
 		console.renaming("keyword", "keyword").routes([]row{{get, "/v3/console/core/cluster/nodes", opClusterNodes}}),
 	)
 }
@@ -104,7 +102,7 @@ func v3SharedRows() []row {
 		{get, "/cs/config/list", opSearchConfigs.by((*request).searchConfigsV3)},
 		{deleteAny, "/cs/config/beta", opStopBeta.by(ofBeta((*request).removeGrayV3))},
 		{get, "/cs/config/listener", opConfigListeners.by((*request).configListenersV3)},
-		{post, "/cs/config/import", opImportConfigs},
+		{post, "/cs/config/import", opImportConfigs.rejecting(codeBadParameter)},
 		{get, "/cs/history", opShowHistoryEntry.by((*request).showHistoryEntryV3)},
 		{get, "/cs/history/previous", opShowPrevious.by((*request).showPreviousV3)},
 		{get, "/cs/history/list", opListHistory.by((*request).listHistoryV3)},
@@ -150,19 +148,19 @@ func v3AdminRows() []row {
 		{get, "/ns/client/service/subscriber/list", opListSubscribers.by((*request).listSubscriberClientsV3)},
 		{get, "/ns/client/distro", opResponsibleForClient},
 		{get, "/ns/ops/switches", opShowSwitches.by((*request).showSwitchesV3)},
-		{put, "/ns/ops/switches", opSetSwitch},
+		{put, "/ns/ops/switches", opSetSwitch.by((*request).setSwitchV3)},
 		{get, "/ns/ops/metrics", opOperatorMetrics.by((*request).operatorMetricsV2)},
 		{put, "/ns/ops/log", opSetLogLevel},
 
 		{get, "/cs/config", opShowConfig.by((*request).showConfigV3)},
 		{deleteAny, "/cs/config/batch", opRemoveConfigs.onConfigs((*request).batchConfigs).requiring("ids")},
-		{put, "/cs/config/metadata", opPublishConfig.by((*request).updateConfigMetadata)},
+		{put, "/cs/config/metadata", opPublishConfig.by((*request).updateConfigMetadata).rejecting(codeBadParameter)},
 		{get, "/cs/config/beta", opShowBeta.by(ofBeta((*request).showGrayV3))},
 		{get, "/cs/config/gray", opShowBeta.by(ofGrayName((*request).showGrayV3))},
 		{deleteAny, "/cs/config/gray", opStopBeta.by(ofGrayName((*request).removeGrayV3))},
 		{post, "/cs/config/gray", notServed(noGrayRules)},
 		{get, "/cs/config/export", opExportConfigs},
-		{post, "/cs/config/clone", opCloneConfigs},
+		{post, "/cs/config/clone", opCloneConfigs.rejecting(codeBadParameter)},
 		{get, "/cs/listener", opListenedConfigs.by((*request).listenedConfigsV3)},
 		{get, "/cs/capacity", opShowCapacity},
 		{post, "/cs/capacity", opSetCapacity},
@@ -176,7 +174,7 @@ func v3AdminRows() []row {
 		{get, "/core/state", opServerState.by((*request).serverStateV3)},
 		{get, "/core/state/liveness", opLiveness.by((*request).livenessV2)},
 		{get, "/core/state/readiness", opReadiness.by((*request).readinessV2)},
-		{post, "/core/namespace", opCreateNamespace.by(createNamespaceV3("namespaceId")).requiring("namespaceId")},
+		{post, "/core/namespace", opCreateNamespace.by(createNamespaceV3("namespaceId", codeBadNamespace)).requiring("namespaceId")},
 		{get, "/core/namespace/check", opListNamespaces.by(namespaceExists("namespaceId", 1, 0))},
 		{get, "/core/cluster/node/self", opClusterSelf},
 		{get, "/core/cluster/node/list", opClusterNodes},
@@ -210,7 +208,7 @@ func v3ConsoleRows() []row {
 		{get, "/cs/config/listener/ip", opListenedConfigs.by((*request).listenedConfigsV3)},
 		{get, "/cs/config/export2", opExportConfigs},
 
-		{post, "/core/namespace", opCreateNamespace.by(createNamespaceV3("customNamespaceId"))},
+		{post, "/core/namespace", opCreateNamespace.by(createNamespaceV3("customNamespaceId", codeBadParameter))},
 		{get, "/core/namespace/exist", opListNamespaces.by(namespaceExists("customNamespaceId", true, false))},
 		{get, "/health/liveness", opLiveness.by((*request).livenessV2)},
 		{get, "/health/readiness", opReadiness.by((*request).readinessV2)},

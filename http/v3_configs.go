@@ -67,18 +67,19 @@ type configV3 struct {
 	DataKey  string  `json:"encryptedDataKey"`
 	User     *string `json:"createUser"`
 	IP       *string `json:"createIp"`
+	Schema   *string `json:"schema"`
 	GrayName string  `json:"grayName,omitempty"`
 	GrayRule string  `json:"grayRule,omitempty"`
 }
 
 func configV3Of(c *configs.Config) configV3 {
 	out := configV3{configSummaryV3Of(center.SearchResult{Key: c.Key, Summary: &c.Summary}),
-		c.Content, c.EncryptedDataKey, orNull(c.User), orNull(c.IP), "", ""}
+		c.Content, c.EncryptedDataKey, orNull(c.User), orNull(c.IP), orNull(c.Schema), "", ""}
 	out.Created = c.Created
 	return out
 }
 
-var errNoConfig = errdefs.NotFound("the config does not exist")
+var errNoConfig = errdefs.NotFound("Config not exist, please publish Config first.")
 
 func (r *request) showConfigV3() error {
 	c, err := r.mainConfig()
@@ -135,11 +136,11 @@ func (r *request) batchConfigs() []configs.Key {
 	return namespaceIn("tenant")(r)
 }
 
-// grayHandler handles a request for one gray release of a config.
-type grayHandler func(*request, configs.Variant) error
+// grayHandler handles a request for one gray release of a config. notFound says that there is none.
+type grayHandler func(r *request, variant configs.Variant, notFound error) error
 
 func ofBeta(handle grayHandler) func(*request) error {
-	return func(r *request) error { return handle(r, configs.Beta) }
+	return func(r *request) error { return handle(r, configs.Beta, errNoBeta) }
 }
 
 // ofGrayName selects the gray release by Nacos's name for it.
@@ -153,11 +154,14 @@ func ofGrayName(handle grayHandler) func(*request) error {
 		case !known || configs.CheckTag(variant.Tag()) != nil:
 			return errNoGrayRelease
 		}
-		return handle(r, variant)
+		return handle(r, variant, errNoGrayRelease)
 	}
 }
 
-var errNoGrayRelease = errdefs.NotFound("the gray release does not exist")
+var (
+	errNoGrayRelease = errdefs.NotFound("Config gray version not found.")
+	errNoBeta        = errdefs.NotFound("Config is not in beta.")
+)
 
 func (r *request) grayRelease(variant configs.Variant) (*configs.Config, error) {
 	key := r.configKey()
@@ -167,17 +171,17 @@ func (r *request) grayRelease(variant configs.Variant) (*configs.Config, error) 
 	return r.readConfig(configs.Name{Key: key, Variant: variant})
 }
 
-func (r *request) showGrayV3(variant configs.Variant) error {
+func (r *request) showGrayV3(variant configs.Variant, notFound error) error {
 	c, err := r.grayRelease(variant)
 	if err != nil || c == nil {
-		return cmp.Or(err, errNoGrayRelease)
+		return cmp.Or(err, notFound)
 	}
 	out := configV3Of(c)
 	out.GrayName, out.GrayRule = variant.GrayName(), c.GrayRule().String()
 	return r.marshal(out)
 }
 
-func (r *request) removeGrayV3(variant configs.Variant) error {
+func (r *request) removeGrayV3(variant configs.Variant, notFound error) error {
 	if err := awaitSync(r.s.cfg.SyncConfigs); err != nil {
 		return err
 	}
@@ -187,7 +191,7 @@ func (r *request) removeGrayV3(variant configs.Variant) error {
 		return err
 	}
 	if c == nil {
-		return r.respondCode(codeServerError, errNoGrayRelease.Error(), false)
+		return r.respondCode(codeServerError, notFound.Error(), false)
 	}
 	if err := editor.Remove(r.context(events.Request), c.Name, ""); err != nil {
 		return err
@@ -229,13 +233,15 @@ func (r *request) respondHistoryEntryV3(p *configs.HistoryEntry, err error) erro
 	if err != nil || p == nil {
 		return cmp.Or(err, errdefs.Invalid("the config has no such history entry"))
 	}
+	info, _ := configs.ParseExtInfo(p.ExtInfo) // an old entry has none
 	return r.marshal(struct {
 		historyEntryV3
-		Content  string `json:"content"`
-		DataKey  string `json:"encryptedDataKey"`
-		GrayName string `json:"grayName"`
-		ExtInfo  string `json:"extInfo"`
-	}{historyEntryV3Of(p), p.Content, p.EncryptedDataKey, p.Variant.GrayName(), extInfo(p)})
+		Content  string  `json:"content"`
+		DataKey  string  `json:"encryptedDataKey"`
+		GrayName string  `json:"grayName"`
+		ExtInfo  string  `json:"extInfo"`
+		Schema   *string `json:"schema"`
+	}{historyEntryV3Of(p), p.Content, p.EncryptedDataKey, p.Variant.GrayName(), extInfo(p), orNull(info.Schema)})
 }
 
 type listenersV3 struct {

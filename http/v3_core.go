@@ -101,8 +101,8 @@ func namespaceExists(param string, yes, no any) func(*request) error {
 }
 
 // createNamespaceV3 returns a handler that creates the namespace with the ID in param, or with a
-// generated ID if that is empty.
-func createNamespaceV3(param string) func(*request) error {
+// generated ID if that is empty. An invalid namespace gets codeInvalid.
+func createNamespaceV3(param string, codeInvalid int) func(*request) error {
 	return func(r *request) error {
 		ns := naming.Namespace{
 			ID:          strings.TrimSpace(r.stringOr(param, "")),
@@ -118,7 +118,7 @@ func createNamespaceV3(param string) func(*request) error {
 		}
 		if ns.ID != "" {
 			if err := ns.Check(); err != nil {
-				return withCode(codeBadNamespace, err)
+				return withCode(codeInvalid, err)
 			}
 		}
 		created, err := r.addNamespace(param, ns)

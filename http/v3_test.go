@@ -1,6 +1,7 @@
 package http
 
 import (
+	"fmt"
 	"io"
 	"net"
 	nethttp "net/http"
@@ -9,6 +10,7 @@ import (
 
 	"nactor/internal/auth/access"
 	"nactor/internal/auth/access/accesstest"
+	"nactor/internal/configs"
 )
 
 // With authentication off, Nacos 3's switches close their own API and no other.
@@ -66,6 +68,24 @@ func TestV3GrayReleasesAndMetadata(t *testing.T) {
 	} {
 		if a := r.send(tt.method, tt.target, ""); !strings.Contains(a.body, tt.want) {
 			t.Errorf("%s %s: %v, want %s", tt.method, tt.target, a, tt.want)
+		}
+	}
+}
+
+func TestV3DetailsHaveTheSchema(t *testing.T) {
+	const key = "?dataId=a&groupName=G"
+	r := handlerRig(t)
+	for _, schema := range []string{"", "first", "second"} {
+		r.publish(t, "dataId=a&group=G&content=x&schema="+schema)
+	}
+	history, _, _ := r.server.cfg.Configs.History(configs.NewKey("", "G", "a"), 0, 2)
+	for target, want := range map[string]string{
+		"/cs/config" + key: `"schema":"second"`,
+		fmt.Sprint("/cs/history", key, "&nid=", history[0].ID): `"schema":"first"`,
+		fmt.Sprint("/cs/history", key, "&nid=", history[1].ID): `"schema":null`,
+	} {
+		if a := r.send(get, "/v3/admin"+target, ""); !strings.Contains(a.body, want) {
+			t.Errorf("%s: %v, want %s", target, a, want)
 		}
 	}
 }

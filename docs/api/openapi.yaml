@@ -2601,7 +2601,7 @@ paths:
 
         `import=true` publishes the configs of the archive in the form field `file` to the namespace `namespace`.
         `unrecognizedData` lists the files that cannot be imported (`itemName`, `reason`). `clone=true` copies the configs
-        listed in the body, `[{"cfgId":"1"}]`, to `tenant`; `dataId` and `group` rename them.
+        listed in the body, `[{"cfgId":"1"}]`, to `tenant`; `dataId` and `group` rename them. A config that a clone overwrites keeps its tags.
 
         Nactor only: to write exactly what a `preview` showed, send the `fingerprint` of each of its items: in the entries of a clone's body,
         or in `fingerprints` for an import. If a source, a target or a target's beta release has changed since, nothing is written, and the
@@ -7569,7 +7569,7 @@ paths:
     put:
       operationId: v3PutAdminNsOpsSwitches
       tags: [v3]
-      summary: Sets a switch.
+      summary: Sets a switch. An invalid value gets status 500 and code 30000, as in Nacos.
       parameters:
       - {name: entry, in: query, description: Name of the switch., required: true, schema: {type: string}, example: check}
       - {name: value, in: query, description: Its value., required: true, schema: {type: string}, example: 'true'}
@@ -7679,7 +7679,7 @@ paths:
     post:
       operationId: v3PostAdminCsConfigClone
       tags: [v3]
-      summary: Copies configs to a namespace.
+      summary: Copies configs to a namespace. A config that is overwritten keeps its tags.
       parameters:
       - {name: namespaceId, in: query, description: The target., required: true, schema: {type: string}, example: public}
       - {$ref: '#/components/parameters/policyV3'}
@@ -8614,7 +8614,7 @@ paths:
     post:
       operationId: v3PostConsoleCsConfigClone
       tags: [v3]
-      summary: Copies configs to a namespace.
+      summary: Copies configs to a namespace. A config that is overwritten keeps its tags.
       parameters:
       - {name: targetNamespaceId, in: query, description: The target., required: true, schema: {type: string}, example: public}
       - {$ref: '#/components/parameters/policyV3'}
@@ -8974,11 +8974,13 @@ components:
         application/json:
           schema: {type: object, required: [code, message, data], properties: {data: {type: object, required: [id, name, version, allVersions, toolSpec, backendEndpoints, frontendEndpoints]}}}
     FaultV3:
-      description: An error code and message, with the details in `data`.
+      description: |
+        An error code and message, with the details in `data`. A missing parameter gets status 400 and code 10000,
+        and so does a JSON body that cannot be read. A request without permission gets 403 and code 10001, with the reason in both `message` and `data`.
       content:
         application/json:
           schema: {type: object, required: [code, message, data], properties: {code: {type: integer}, message: {type: string}}}
-          example: {code: 20004, message: resource not found, data: the config does not exist}
+          example: {code: 20004, message: resource not found, data: 'Config not exist, please publish Config first.'}
   schemas:
     HeaviestClients:
       type: array
@@ -9115,6 +9117,7 @@ components:
         createUser: {type: [string, 'null']}
         createIp: {type: [string, 'null']}
         configTags: {type: [string, 'null']}
+        schema: {type: [string, 'null']}
         grayName: {type: string}
         grayRule: {type: string}
     InstanceHealth:
@@ -9275,6 +9278,7 @@ components:
         encryptedDataKey: {type: string}
         grayName: {type: string}
         extInfo: {type: string}
+        schema: {type: [string, 'null']}
     ListenersV3:
       type: object
       properties:
