@@ -62,12 +62,13 @@ func TestListsAreFiltered(t *testing.T) {
 		"/v1/ns/catalog/services?namespaceId=dev" + page:          denied,
 		"/v1/cs/history?search=accurate&group=SHOP&dataId=hidden": denied,
 
-		"/v1/cs/capacity?tenant=all":            `"usage":0`,
-		"/v1/cs/capacity?group=WHOLE":           `"usage":0`,
-		"/v1/cs/capacity?group=SHOP":            denied,
-		"/v1/cs/capacity?group=SHOP&tenant=all": denied,
-		"/v1/cs/capacity?group=":                denied,
-		"/v3/admin/cs/capacity?namespaceId=svc": denied,
+		"/v1/cs/capacity?tenant=all":             `"usage":0`,
+		"/v1/cs/capacity?group=WHOLE":            `"usage":0`,
+		"/v1/cs/capacity?group=SHOP":             denied,
+		"/v1/cs/capacity?group=SHOP&tenant=all":  `"tenant":"all"`,
+		"/v1/cs/capacity?group=WHOLE&tenant=svc": denied,
+		"/v1/cs/capacity?group=":                 denied,
+		"/v3/admin/cs/capacity?namespaceId=svc":  denied,
 	} {
 		a := r.send("GET", path, "", "Authorization: Bearer "+token("shop"))
 		if !strings.Contains(a.body, want) || strings.Contains(a.body, "hidden") {

@@ -48,7 +48,7 @@ type capacityResponse struct {
 func (r *request) capacityScope() (s configs.Scope, problem error) {
 	group, tenant := r.paramOrNil("group"), r.paramOrNil("tenant")
 	switch {
-	case group != nil:
+	case group != nil && configs.Namespace(string(r.raw("tenant"))) == "": // as in Nacos, a namespace wins
 		return configs.Scope{Group: *group}, nil
 	case r.isV3() && len(r.raw("tenant")) == 0:
 		return s, errMissing("At least one of the parameters (groupName or namespaceId) must be provided")
