@@ -93,7 +93,6 @@ var (
 	scopedDefaults = regexp.MustCompile(`^([>!])([^\s,]+(?:, [^\s,]+)*) (.*)`)
 	authenticate   = regexp.MustCompile(`(?:^|\s)(!?)authenticate\b`)
 	exemptGroup    = regexp.MustCompile(`\bexempt_group=([^,\s]+)`)
-	sudoEscape     = regexp.MustCompile(`\\(.)`)
 )
 
 // needsPassword evaluates the output of "sudo -ll", which has the aliases expanded. The last matching
@@ -184,6 +183,6 @@ func matchesSudoPattern(pattern, text string) bool {
 		matched, _ := regexp.MatchString(pattern, text) // a malformed pattern matches nothing
 		return matched
 	}
-	matched, _ := path.Match(strings.ReplaceAll(sudoEscape.ReplaceAllString(pattern, "$1"), "[!", "[^"), text)
+	matched, _ := path.Match(strings.ReplaceAll(pattern, "[!", "[^"), text)
 	return matched
 }

@@ -34,7 +34,7 @@ func TestSudoNeedsPassword(t *testing.T) {
 		t.Fatal(err)
 	}
 	program := dir + "/usr/systemctl"
-	call := sudoCall{program: program, args: "restart a:b/c", runAs: "root", groups: []string{"nacos"}}
+	call := sudoCall{program: program, args: "restart a:b/[c]", runAs: "root", groups: []string{"nacos"}}
 	const all, free = "ALL||ALL", "root|!authenticate|"
 	for name, tt := range map[string]struct {
 		defaults, scoped string
@@ -42,13 +42,14 @@ func TestSudoNeedsPassword(t *testing.T) {
 		want             bool
 	}{
 		"another command is free":   {entries: []string{all, free + "/usr/sbin/nft"}, want: true},
-		"the last rule is free":     {entries: []string{all, free + program + ` restart a\:b/c`}},
+		"the last rule is free":     {entries: []string{all, free + program + ` restart a\:b/\[c\]`}},
+		"an escaped wildcard":       {entries: []string{all, free + program + ` restart \*`}, want: true},
 		"a later rule overrides it": {entries: []string{free + program, all}, want: true},
 		"a later rule is unrelated": {entries: []string{free + program, "ALL||/bin/ls", "postgres||ALL", "ALL, !root||ALL"}},
 		"other arguments":           {entries: []string{all, free + program + " restart b|" + program + ` ""`}, want: true},
 		"another user":              {entries: []string{all, "postgres|!authenticate|ALL"}, want: true},
 		"a wildcard":                {entries: []string{all, free + program + " restart *"}},
-		"a regular expression":      {entries: []string{all, free + program + " ^re.* a:b/c$"}},
+		"a regular expression":      {entries: []string{all, free + program + " ^re.* a:b/.c.$"}},
 		"a directory":               {entries: []string{all, "#0|setenv, !authenticate|" + dir + "/usr/"}},
 		"a linked directory":        {entries: []string{all, free + "sha224:d06a " + dir + "/bin/systemctl"}},
 		"a default":                 {defaults: "!authenticate", entries: []string{all}},
