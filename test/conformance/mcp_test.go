@@ -44,7 +44,7 @@ func (m *mcpTeam) await(server, want string) {
 
 func TestMCP(t *testing.T) {
 	tier.Full(t)
-	nodes := proctest.StartCluster(t, 3, "--set", "nacos.core.auth.enabled=true", "--set", "nactor.auth.admin-password="+adminPassword,
+	nodes := proctest.StartCluster(t, 3, "--set", proctest.ClusterKey, "--set", "nacos.core.auth.enabled=true", "--set", "nactor.auth.admin-password="+adminPassword,
 		"--set", "nacos.core.auth.default.token.secret.key=VGhpc0lzT25seUZvclRlc3RzT2ZOYWN0b3IwMTIzNDU2Nzg5")
 	at, users := addrs{nodes[0].Addr, nodes[1].Addr, nodes[2].Addr}, 0
 	// start runs a client in a namespace, as a new user with permissions in home.

@@ -51,7 +51,7 @@ func testClusterAuth(t *testing.T, args ...string) {
 	if err != nil {
 		t.Fatal(secret, err)
 	}
-	c := startTrio(t, append(args, "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword)...)
+	c := startTrio(t, append(args, "--set", proctest.ClusterKey, "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret), "--set", "nactor.auth.admin-password="+adminPassword)...)
 	admin := c.clients[0].login("nacos", adminPassword) // a ready node already has the configured admin
 	if admin == "" {
 		t.Fatal("the configured administrator cannot log in yet")

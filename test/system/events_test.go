@@ -24,7 +24,7 @@ func TestTimeline(t *testing.T) {
 	if err != nil {
 		t.Fatal(secret, err)
 	}
-	c := startTrio(t, "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret),
+	c := startTrio(t, "--set", proctest.ClusterKey, "--set", "nacos.core.auth.enabled=true", "--set", tokenKey+"="+strings.TrimSpace(secret),
 		"--set", "nactor.auth.admin-password="+adminPassword, "--set", "nacos.core.support.upgrade.from.1x=false",
 		"--set", "nactor.check.this-host=true")
 	admin := c.clients[0].login("nacos", adminPassword)

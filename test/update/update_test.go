@@ -46,7 +46,7 @@ var scenarios = map[string]scenario{
 }
 
 var securedArgs = []string{
-	"--set", "nactor.cluster.key=a key for this test: 3f9c1e77a0b2", "--set", "nacos.core.auth.enabled=true",
+	"--set", proctest.ClusterKey, "--set", "nacos.core.auth.enabled=true",
 	"--set", "nacos.core.auth.plugin.nacos.token.secret.key=" + base64.StdEncoding.EncodeToString([]byte("signs the tokens of this test only")),
 	"--set", "nactor.auth.admin-password=" + password,
 }

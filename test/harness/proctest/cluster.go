@@ -48,6 +48,9 @@ func StartAll(t testing.TB, specs []Spec) []*Server {
 	return servers
 }
 
+// ClusterKey is a setting that a cluster with logins needs.
+const ClusterKey = "nactor.cluster.key=a key for this test: 3f9c1e77a0b2"
+
 // Cluster returns the specs of an n-node cluster with embedded storage, without starting it. Each
 // node has its own [Host] and a temporary home directory.
 func Cluster(t testing.TB, n int) []Spec {
