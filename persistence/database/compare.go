@@ -1,7 +1,6 @@
 package database
 
 import (
-	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -30,7 +29,8 @@ type rowSummary struct {
 
 	public, nullTenant bool   // its tenant_id is "public", or NULL
 	marker             string // its src_user, at least if that is a marker
-	doubt              doubt  // set by [primary.servedRows]
+	fate               fate   // set by [session.readFates]
+	doubt              doubt  // set by [session.servedOf]
 }
 
 // difference is the result of comparing the database with the local copy.
@@ -213,20 +213,17 @@ func (m *primary) servedRows(ctx context.Context, t *configTable) iter.Seq2[[]ro
 		}
 		if t == mainTable {
 			m.detectTenancy(public)
-			if err := m.findRepublished(ctx, public); err != nil {
-				yield(nil, err)
-				return
-			}
 		}
-		for _, rows := range groupRows(public) {
-			r, d := m.choose(rows)
-			r.doubt = d
-			served = append(served, r)
+		if err := m.query(ctx, longTimeout, func(q session) (err error) {
+			served, err = q.servedOf(t, public)
+			return err
+		}); err != nil {
+			yield(nil, err)
+			return
 		}
-		slices.SortFunc(served, func(a, b rowSummary) int { return cmp.Compare(a.id, b.id) })
 		for _, r := range served {
-			if r.doubt == hidden && !isMarker(r.marker) {
-				m.unmarked[t] = append(m.unmarked[t], r.id)
+			if m.isProvisional(r) {
+				m.provisional[t] = append(m.provisional[t], r.name.Key)
 			}
 		}
 		yield(served, nil)
@@ -259,9 +256,6 @@ func (q session) summaries(t *configTable, clauses string, args ...any) (page []
 	return page, err
 }
 
-// historyBatchKeys is how many configs one query looks up in the history.
-const historyBatchKeys = 100
-
 // findGone finds the missing configs for which the history does not account.
 func (s *Store) findGone(ctx context.Context, m *primary, d *difference) error {
 	var keys []configs.Key
@@ -282,7 +276,7 @@ func (s *Store) findGone(ctx context.Context, m *primary, d *difference) error {
 			d.goneKeys = append(d.goneKeys, chunk...)
 			continue
 		}
-		var changes map[configs.Key]lastChange
+		var changes map[configs.Name]lastChange
 		var oldest []feedEntry
 		if err := m.query(ctx, longTimeout, func(q session) (err error) {
 			changes, err = q.lastChanges(chunk)
@@ -294,7 +288,7 @@ func (s *Store) findGone(ctx context.Context, m *primary, d *difference) error {
 			return err
 		}
 		for _, k := range chunk {
-			switch last, hasHistory := changes[k]; {
+			switch last, hasHistory := changes[configs.Name{Key: k}]; {
 			case last.deletion:
 				d.newer[k] = true
 			case !hasHistory && len(oldest) > 0 && s.createdSince(k, oldest[0].modified):

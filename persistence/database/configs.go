@@ -166,13 +166,13 @@ func (q session) lockConfigs(names []configs.Name) (map[configs.Name]*configs.Co
 // apply writes changes to the tables the way Java nodes do.
 func (q session) apply(changes configs.Changes, current map[configs.Name]*configs.Config) error {
 	if slices.ContainsFunc(changes.Remove, func(n configs.Name) bool { return n.Namespace == "" && current[n] != nil }) {
-		if err := q.markHidden(); err != nil {
+		if err := q.preserveFates(); err != nil {
 			return err
 		}
 	}
 	for _, n := range changes.Remove {
 		names := []configs.Name{n}
-		if current[n] == nil && n.Namespace == "" && q.publicOnly { // spare the hidden rows
+		if current[n] == nil && n.Namespace == "" && q.nacos3 { // spare the hidden rows
 			names = slices.DeleteFunc(slices.Collect(maps.Keys(current)), func(served configs.Name) bool {
 				return n.Variant != configs.Main || served.Key != n.Key
 			})
@@ -282,7 +282,7 @@ func (q session) publish(c, old *configs.Config) error {
 		}
 		where, args := t.whereName(c.Name)
 		var found, duplicates int64
-		if paired && (old != nil || i > 0 || q.publicOnly) { // a new config may have a hidden row
+		if paired { // even a new config may have a hidden row
 			duplicates, err = q.update(t.name, append(slices.Clip(row), field{"src_user", q.marker()}), where+" AND tenant_id = ''", args...)
 			if err != nil {
 				return err

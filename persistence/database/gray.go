@@ -124,7 +124,11 @@ func (q session) deletedFromGrayTable(c *configs.Config) (bool, error) {
 	newest := "SELECT op_type, md5 FROM his_config_info WHERE " + where + " AND gray_name = ?" + newestFirst(q.platform) + " LIMIT 1"
 	n, err := q.queryInt("SELECT COUNT(*) FROM ("+newest+") AS newest WHERE op_type = 'D' AND md5 = ?",
 		append(args, grayTable.grayNameOf(c.Variant), c.MD5)...)
-	return n > 0, err
+	if n > 0 || err != nil || !q.nacos3 {
+		return n > 0, err
+	}
+	changes, err := q.lastChanges([]configs.Key{c.Key}) // Nacos 3.3 may have changed the content first
+	return fateOf(c.Modified, changes[c.Name]) == twinDeleted, err
 }
 
 // hasGrayHistory reports whether the history can record gray releases, as since Nacos 2.5.

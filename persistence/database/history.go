@@ -11,6 +11,7 @@ import (
 
 	"nactor/internal/configs"
 	"nactor/internal/errdefs"
+	"nactor/internal/naming"
 )
 
 // History implements [configs.Store].
@@ -99,29 +100,40 @@ func newestFirst(p Platform) string {
 	return " ORDER BY nid DESC"
 }
 
-// lastChange describes the newest entry of a config's history.
+// lastChange describes the newest entry in the history of a config or gray release.
 type lastChange struct {
 	id       int64
 	at       int64 // Unix milliseconds
 	deletion bool
+	public   bool // its tenant_id is "public"
 }
 
-// lastChanges returns the last change of those of the configs that have a history.
-func (q session) lastChanges(keys []configs.Key) (map[configs.Key]lastChange, error) {
-	changes := map[configs.Key]lastChange{}
+// historyBatchKeys is how many configs one query looks up in the history.
+const historyBatchKeys = 100
+
+// lastChanges returns the last change of each variant of the configs that has a history.
+func (q session) lastChanges(keys []configs.Key) (map[configs.Name]lastChange, error) {
+	changes := map[configs.Name]lastChange{}
 	where, args := whereKeys(keys)
+	grayName := "''"
+	if q.hasGrayHistory() {
+		grayName = "CASE WHEN " + q.formalFilter + " THEN '' ELSE gray_name END"
+	}
 	return changes, q.each(func(rows cursor) error {
-		var dataID, group, tenant string
-		var last int64
+		var dataID, group, tenant, grayName string
+		var last, lastDeletion sql.NullInt64
 		var at time.Time
-		var lastDeletion sql.NullInt64
-		err := rows.Scan(&dataID, &group, &tenant, &last, &at, &lastDeletion)
-		if k := q.rowKey(dataID, group, tenant); last >= changes[k].id { // the public namespace has two names
-			changes[k] = lastChange{id: last, at: q.decodeTime(at), deletion: lastDeletion.Valid && lastDeletion.Int64 == last}
+		err := rows.Scan(&dataID, &group, &tenant, &grayName, &last, &at, &lastDeletion)
+		n, known := configs.Name{Key: q.rowKey(dataID, group, tenant)}, true
+		if grayName != "" {
+			n.Variant, known = configs.ParseGrayName(grayName)
+		}
+		if known && last.Int64 >= changes[n].id { // the public namespace has two names
+			changes[n] = lastChange{last.Int64, q.decodeTime(at), lastDeletion == last, tenant == naming.DefaultNamespace}
 		}
 		return err
-	}, "SELECT data_id, group_id, tenant_id, MAX(nid), MAX(gmt_modified), MAX(CASE WHEN op_type = 'D' THEN nid END) FROM his_config_info "+
-		"WHERE ("+where+") AND "+q.formalFilter+" GROUP BY data_id, group_id, tenant_id", args...)
+	}, "SELECT data_id, group_id, tenant_id, "+grayName+", MAX(nid), MAX(gmt_modified), MAX(CASE WHEN op_type = 'D' THEN nid END) "+
+		"FROM his_config_info WHERE ("+where+") AND "+q.historyFilter(configs.FullHistory)+" GROUP BY 1, 2, 3, 4", args...)
 }
 
 // historyFilter returns the SQL condition for the entries in a scope. It skips the kinds of gray
@@ -204,7 +216,7 @@ func (c configStore) PruneHistory(ctx context.Context, before int64) error {
 	for {
 		var ids []any
 		err := c.store.transact(ctx, longTimeout, sql.LevelReadCommitted, func(q session) error {
-			if err := q.pairRepublished(); err != nil {
+			if err := q.preserveFates(); err != nil {
 				return err
 			}
 			// A DELETE with a subquery would read the whole table.

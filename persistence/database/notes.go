@@ -33,10 +33,8 @@ var doubtNotes = [...]Note{
 		Advice: "publish those that you need again, and delete those that Nacos 3 had deleted",
 	},
 	hidden: {
-		Found:  "configs exist only under tenant_id '', and are hidden because of " + modeSetting + "=false",
+		Found:  "configs are hidden, because only their old rows under tenant_id '' are left after Nacos 3 deleted them",
 		Advice: "Nacos 3 does not serve them either; their rows are kept, so publish the content of any that you need",
-
-		AsInNacos: true,
 	},
 }
 
@@ -56,6 +54,7 @@ func (m *primary) notes(ctx context.Context, doubts map[configs.Name]rowSummary)
 		Found:  "the prompts, skills and other entries of the AI registry in the table " + aiTable + " are kept, but their API is not served",
 		Advice: "keep a Nacos for the applications that use them",
 	})
+	all[hidden].AsInNacos = m.publicOnly // otherwise a Nacos 2 may be serving them after a rollback
 	if m.migrated && !m.publicOnly {
 		all[unpaired].Advice += ", or hide them with " + modeSetting + "=false on all nodes"
 	}

@@ -1,10 +1,8 @@
 package database
 
 import (
-	"context"
-	"maps"
+	"cmp"
 	"slices"
-	"time"
 
 	"nactor/internal/configs"
 	"nactor/internal/naming"
@@ -30,69 +28,18 @@ type tenancy struct {
 	migrated bool // a row has Nacos's marker
 	nacos3   bool // Nacos 3 uses the database, so every config needs a row under "public"
 
-	unmarked map[*configTable][]any // the ids of rows that are hidden only because other rows have Nacos's marker
-	// republished are the configs whose rows would be hidden likewise, but that a publication has written last.
-	republished map[configs.Name]bool
+	// provisional has the configs that [session.preserveFates] must look at.
+	provisional map[*configTable][]configs.Key
 }
 
 // detectTenancy infers the tenancy from the public namespace's rows in config_info.
 func (m *primary) detectTenancy(rows []rowSummary) {
-	m.unmarked = map[*configTable][]any{}
+	m.provisional = map[*configTable][]configs.Key{}
 	since25 := m.columns.has(grayTable.name)
 	m.migrated = since25 && slices.ContainsFunc(rows, func(r rowSummary) bool { return r.marker == nacosMarker })
-	usesEmpty := slices.ContainsFunc(rows, func(r rowSummary) bool { return !r.public && !isMarker(r.marker) })
-	m.nacos3 = m.publicOnly || m.since32() || m.migrated || since25 && len(rows) > 0 && !usesEmpty
-}
-
-// historySkew is how far the times of a row and of its history entry may differ: they can be from two clocks.
-const historySkew = time.Minute
-
-// findRepublished finds the configs that were published again after Nacos 3 had deleted them, by a
-// server that updated only the row that was left behind.
-func (m *primary) findRepublished(ctx context.Context, public []rowSummary) error {
-	m.republished = map[configs.Name]bool{}
-	modified := map[configs.Key]int64{}
-	for n, rows := range groupRows(public) {
-		if r, d := m.choose(rows); d == hidden && !isMarker(r.marker) {
-			modified[n.Key] = r.modified
-		}
-	}
-	for chunk := range slices.Chunk(slices.Collect(maps.Keys(modified)), historyBatchKeys) {
-		var changes map[configs.Key]lastChange
-		if err := m.query(ctx, longTimeout, func(q session) (err error) {
-			changes, err = q.lastChanges(chunk)
-			return err
-		}); err != nil {
-			return err
-		}
-		for k, last := range changes {
-			// A later publication went to the row under "public", which has since been deleted by SQL.
-			wroteThisRow := modified[k] >= last.at-historySkew.Milliseconds()
-			if !last.deletion && wroteThisRow {
-				m.republished[configs.Name{Key: k}] = true
-			}
-		}
-	}
-	return nil
-}
-
-// pairRepublished gives those configs their row under "public". Otherwise they would be hidden once
-// their history has expired.
-func (q session) pairRepublished() error {
-	current, err := q.lockConfigs(slices.Collect(maps.Keys(q.republished)))
-	if err != nil {
-		return err
-	}
-	for n, row := range current {
-		lacksRow, err := q.outOfStep(mainTable, n)
-		if err == nil && lacksRow {
-			err = q.publish(row, row)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	hasDuplicates := slices.ContainsFunc(rows, func(r rowSummary) bool { return isMarker(r.marker) })
+	usesEmpty := slices.ContainsFunc(rows, func(r rowSummary) bool { return !r.public })
+	m.nacos3 = m.publicOnly || m.since32() || since25 && (hasDuplicates || len(rows) > 0 && !usesEmpty)
 }
 
 // since32 reports whether the tables are those of Nacos 3.2 or later.
@@ -125,17 +72,36 @@ const (
 	hidden          // likewise, and it is not served
 )
 
+// servedOf returns the result of [primary.choose] for each config that has one of the rows, by id.
+func (q session) servedOf(t *configTable, rows []rowSummary) (served []rowSummary, _ error) {
+	byName := map[configs.Name][]rowSummary{}
+	for _, r := range rows {
+		byName[r.name] = append(byName[r.name], r)
+	}
+	if slices.Contains(q.configTables, t) { // migrateGray removes what is left in a legacy table
+		if err := q.readFates(byName); err != nil {
+			return nil, err
+		}
+	}
+	for _, rows := range byName {
+		r, d := q.choose(rows)
+		r.doubt = d
+		served = append(served, r)
+	}
+	slices.SortFunc(served, func(a, b rowSummary) int { return cmp.Compare(a.id, b.id) })
+	return served, nil
+}
+
 // choose returns the row that the owner of the database serves, among those of one config.
 func (m *primary) choose(rows []rowSummary) (rowSummary, doubt) {
 	e := slices.IndexFunc(rows, func(r rowSummary) bool { return !r.public && !r.nullTenant })
 	p := slices.IndexFunc(rows, func(r rowSummary) bool { return r.public })
 	empty, public := rows[max(e, 0)], rows[max(p, 0)]
 	differ, newer := public.md5 != empty.md5, public.modified > empty.modified
-	leftBehind := isMarker(empty.marker) || (m.migrated && !m.republished[empty.name])
 	switch {
 	case empty.name.Namespace != "", p < 0 && !m.nacos3:
 		return empty, certain
-	case p < 0 && e >= 0 && m.publicOnly && leftBehind:
+	case p < 0 && e >= 0 && m.isLeftBehind(empty):
 		return empty, hidden
 	case p < 0: // earlier releases wrote such rows
 		return empty, unpaired
@@ -159,29 +125,6 @@ func (m *primary) choose(rows []rowSummary) (rowSummary, doubt) {
 	return served, shadowed
 }
 
-// markHidden marks the hidden rows as duplicates. Otherwise, deleting the last marked config would
-// revive all those that Nacos 3 has deleted.
-func (q session) markHidden() error {
-	for _, t := range q.configTables {
-		for chunk := range slices.Chunk(q.unmarked[t], batchKeys) {
-			where := "id IN (" + placeholders(len(chunk)) + ") AND COALESCE(src_user, '') <> '" + nacosMarker + "'"
-			if _, err := q.update(t.name, []field{{"src_user", nacosMarker}}, where, chunk...); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
-}
-
-// groupRows returns the rows of each config.
-func groupRows(rows []rowSummary) map[configs.Name][]rowSummary {
-	byName := map[configs.Name][]rowSummary{}
-	for _, r := range rows {
-		byName[r.name] = append(byName[r.name], r)
-	}
-	return byName
-}
-
 // outOfStep reports whether some version of Nacos or Nactor would serve other content for a config
 // of the public namespace, or none.
 func (q session) outOfStep(t *configTable, n configs.Name) (bool, error) {
@@ -193,6 +136,6 @@ func (q session) outOfStep(t *configTable, n configs.Name) (bool, error) {
 	if err != nil || len(rows) == 0 {
 		return false, err
 	}
-	served, d := q.choose(rows)
+	served, d := q.choose(rows) // its fate only tells one doubt from another
 	return d != certain || q.nacos3 && slices.ContainsFunc(rows, func(r rowSummary) bool { return !r.nullTenant && r.md5 != served.md5 }), nil
 }

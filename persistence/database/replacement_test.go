@@ -1,6 +1,8 @@
 package database_test
 
 import (
+	"errors"
+	"fmt"
 	"testing"
 	"time"
 
@@ -40,6 +42,50 @@ func testRepublished(t *testing.T, server *databasetest.Server) {
 		t.Fatal(err)
 	}
 	check("without it")
+}
+
+// testDeletedByNacos33 checks which rows without a twin are served under the default settings, as long
+// as their history lasts and afterwards.
+func testDeletedByNacos33(t *testing.T, server *databasetest.Server) {
+	d := createTables(t, server, "deleted_by_33")
+	record := func(dataID, tenant, op string, year int) {
+		const insert = "INSERT INTO his_config_info (id, data_id, group_id, tenant_id, op_type, content, gmt_modified, publish_type, gray_name) " +
+			"VALUES (0, '%s', 'DEFAULT_GROUP', '%s', '%s', 'old', '%d-01-01 00:00:00', %s)"
+		d.Exec(t, fmt.Sprintf(insert, dataID, tenant, op, year, "'formal', ''"), fmt.Sprintf(insert, dataID, tenant, op, year, "'gray', 'beta'"))
+	}
+	addRow(t, d, "live", "", "ann", 2020)
+	addRow(t, d, "live", "public", nacosMarker, 2020)
+	addRow(t, d, "duplicate", "", nacosMarker, 2020) // its history has expired
+	addRow(t, d, "own-duplicate", "", "nactor_duplicate", 2020)
+	addRow(t, d, "original", "", "ann", 2020)
+	record("original", "public", "D", 2021)
+	addRow(t, d, "of-nacos2", "", "ann", 2020)
+	addRow(t, d, "published-again", "", "ann", 2022)
+	record("published-again", "public", "D", 2021)
+	record("published-again", "", "U", 2022)
+	addRow(t, d, "inserted-by-sql", "", "ann", 2022)
+	record("inserted-by-sql", "public", "D", 2021)
+	addRow(t, d, "rolled-back", "", nacosMarker, 2020)
+	record("rolled-back", "public", "I", 2020)
+	s, stop := open(t, options(t, d))
+	defer stop()
+	const others = "of-nacos2[] published-again[] rolled-back[]"
+	if got, want := served(t, s), "inserted-by-sql[] live[] "+others; got != want {
+		t.Errorf("served %s, want %s", got, want)
+	}
+
+	d.Exec(t, "DELETE FROM config_info WHERE tenant_id = 'public'", "DELETE FROM config_info_gray WHERE tenant_id = 'public'")
+	record("live", "public", "D", 2023)
+	if err := s.Configurations().Sync(t.Context()); err != nil || get(t, s, "live") != nil {
+		t.Errorf("after a deletion beside the node: %+v, %v", get(t, s, "live"), err)
+	}
+	err := errors.Join(s.Reload(t.Context()), s.Configurations().PruneHistory(t.Context(), time.Now().UnixMilli()), s.Reload(t.Context()))
+	if got, want := served(t, s), "inserted-by-sql[] "+others; got != want || err != nil {
+		t.Errorf("without the history: served %s, want %s; %v", got, want, err)
+	}
+	if publish(t, s, "duplicate", "again"); get(t, s, "duplicate") == nil {
+		t.Error("a hidden config cannot be published")
+	}
 }
 
 // testHalfCopied checks that a node follows a copy of its database only if that is complete.

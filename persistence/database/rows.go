@@ -124,10 +124,13 @@ func (q session) readConfigs(t *configTable, keys []configs.Key, lock bool) (map
 		})
 		return nil
 	}, query, args...)
+	if err == nil {
+		all, err = q.servedOf(t, all)
+	}
 	found := map[configs.Name]*configs.Config{}
-	for n, rows := range groupRows(all) {
-		if r, d := q.choose(rows); d != hidden {
-			found[n] = byID[r.id]
+	for _, r := range all {
+		if r.doubt != hidden {
+			found[r.name] = byID[r.id]
 		}
 	}
 	if err != nil || t != mainTable {

@@ -39,7 +39,7 @@ func testPlatform(t *testing.T, platform string) {
 			"marks": testMarks, "primary keys": testPrimaryKeys, "account columns": testAccountColumns, "unreadable accounts": testUnreadableAccounts,
 			"configurations": testConfigurations, "open errors": testOpenErrors, "nacos": testNacos, "gray": testGray, "recorded": testRecorded, "clock": testClock, "many rows": testManyRows,
 			"public rows": testPublicRows, "public writes": testPublicWrites, "stays hidden": testStaysHidden,
-			"republished": testRepublished, "half copied": testHalfCopied,
+			"republished": testRepublished, "deleted by Nacos 3.3": testDeletedByNacos33, "half copied": testHalfCopied,
 			"Nacos 3.3": testNacos33, "repairs": testRepairs,
 			"polling": testPolling, "late entry": testLateEntry, "administrators": testAdministrators, "bindings": testBindings,
 			"many account changes": testManyAccountChanges, "rejection in a batch": testRejectionInABatch,
