@@ -12,8 +12,7 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/configs"
-	"nactor/internal/configs/center"
-	"nactor/internal/configs/configstest"
+	"nactor/internal/configs"
 	"nactor/internal/naming"
 )
 
@@ -182,20 +181,21 @@ func TestWatchOfEmptyStoreRemovesNothing(t *testing.T) {
 	})
 }
 
-// With a database, each config that is missing is removed.
 func TestWatchBoundsStaleKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		shared, err := center.New(center.Config{Store: &configstest.Memory{}, SharedStore: true})
-		if err != nil {
-			t.Fatal(err)
-		}
-		p := newMemRig(t, func(c *Config) { c.Configs = shared }).dial()
+		r := newMemRig(t, nil)
+		p := r.dial()
 		p.setup()
 		const size = 250
 		for group := range 4 {
 			var keys []string
 			for i := range 500 {
-				keys = append(keys, fmt.Sprintf("%0*d+%d+public", size-len("+0+public"), i, group))
+				k := configs.NewKey("", fmt.Sprint(group), fmt.Sprintf("%0*d", size-len("+0+public"), i))
+				keys = append(keys, k.DataID+"+"+k.Group+"+public")
+				deletion := &configs.HistoryEntry{Key: k, Op: configs.Deleted, Modified: time.Now().UnixMilli()}
+				if err := r.server.cfg.Configs.AddHistory(t.Context(), k, []*configs.HistoryEntry{deletion}); err != nil {
+					t.Fatal(err)
+				}
 			}
 			p.call(typeConfigWatch, watchBody(fmt.Sprintf("public>>%d>>*", group), false, keys...))
 		}

@@ -42,9 +42,10 @@ type difference struct {
 	// Of the missing configs, goneKeys have newly vanished without a history entry, and vanishedKeys
 	// were known to have.
 	goneKeys, vanishedKeys []configs.Key
-	older                  []configs.Key // some of those that differ without being newer
-	future                 bool          // a config's timestamp is in the future
-	usersGone              bool          // a restore has emptied the table of users
+	deleted                map[configs.Key]bool // the missing configs whose history ends with their deletion
+	older                  []configs.Key        // some of those that differ without being newer
+	future                 bool                 // a config's timestamp is in the future
+	usersGone              bool                 // a restore has emptied the table of users
 	unreadable             map[*configTable][]rowSummary
 	doubts                 map[configs.Name]rowSummary
 
@@ -71,7 +72,7 @@ func (s *Store) compare(ctx context.Context, m *primary, why trigger) (*differen
 	}
 	d := &difference{
 		stale: map[*configTable][]rowSummary{}, equal: map[*configTable][]rowSummary{}, unreadable: map[*configTable][]rowSummary{},
-		newer: map[configs.Key]bool{}, missing: map[configs.Name]*configs.Summary{}, doubts: map[configs.Name]rowSummary{},
+		deleted: map[configs.Key]bool{}, newer: map[configs.Key]bool{}, missing: map[configs.Name]*configs.Summary{}, doubts: map[configs.Name]rowSummary{},
 	}
 	last := s.watch.feed.last()
 	d.configs, d.emptied, d.empty = len(all), true, last == feedEntry{}
@@ -290,7 +291,7 @@ func (s *Store) findGone(ctx context.Context, m *primary, d *difference) error {
 		for _, k := range chunk {
 			switch last, hasHistory := changes[configs.Name{Key: k}]; {
 			case last.deletion:
-				d.newer[k] = true
+				d.newer[k], d.deleted[k] = true, true
 			case !hasHistory && len(oldest) > 0 && s.createdSince(k, oldest[0].modified):
 				undone = append(undone, k) // its entry is gone while an older one is left: rewound, not pruned
 			default:
@@ -363,7 +364,7 @@ func (s *Store) supersedesCopy(m *primary, d *difference, reloading bool) bool {
 	if d.emptied || d.keyless {
 		return false
 	}
-	if s.watch.schema.Server != "" && !s.sameDatabase() {
+	if s.otherDatabase() {
 		lacksTable := slices.ContainsFunc(missingTables(m.columns), func(table string) bool { return table != bindingsTable })
 		halfCopied := d.shared > d.foreign && (d.gone > 0 || d.damaged)
 		return !lacksTable && !halfCopied

@@ -81,6 +81,9 @@ func (c configStore) Change(ctx context.Context, names []configs.Name, compute f
 		if err := c.store.announce(q, changes.Repeated, current); err != nil {
 			return err
 		}
+		if err := c.store.deleteVanished(q, changes.Remove, current); err != nil {
+			return err
+		}
 		return q.apply(changes, current)
 	})
 	if err != nil {

@@ -13,7 +13,10 @@
 // (catalog.go, feed.go, sample.go) and then compare all rows (compare.go). The copy follows a restore
 // only once it has settled (hold.go).
 //
-// A config of the public namespace can have two rows; public.go chooses between them.
+// A config that leaves the copy counts as deleted only if that is known (deletions.go). An ID in the
+// database lets nodes find out that they use different ones (identity.go).
+//
+// A config of the public namespace can have two rows; public.go and leftover.go choose between them.
 //
 // The local copy keeps configs in an [standalone.Store], and accounts, namespaces and capacities in
 // memory and in lists.json.

@@ -39,6 +39,9 @@ func (f findings) manyGone() bool {
 	return f.gone >= manyConfigs || f.gone >= severalConfigs && 2*f.gone >= f.configs || f.gone > 0 && f.empty
 }
 
+// blocks reports whether a write could break a restore.
+func (f findings) blocks() bool { return f.emptied && f.manyGone() || f.damaged || f.keyless }
+
 // verdict is what to do with the differences between the database and the local copy.
 type verdict int
 
@@ -63,7 +66,7 @@ type hold struct {
 // decide returns what to do after a full comparison. Only findings that have not changed for a while
 // end a hold: a restore can look complete between two of its tables.
 func (h *hold) decide(f findings, why trigger, now time.Time, o *Options) verdict {
-	h.blocked = h.blocked || f.emptied && f.manyGone() || f.damaged || f.keyless
+	h.blocked = h.blocked || f.blocks()
 	h.changing = h.changing || f.rewound && why != startup
 	calm := !h.blocked && !h.changing && (f.gone == 0 || why == startup && !f.manyGone())
 	obsolete := why == startup && (f.configs == 0 || f.supersedes) // the copy is not worth serving meanwhile

@@ -50,8 +50,8 @@ func (s *Store) openCopy(ctx context.Context) error {
 // refreshRound is one reload of rows into the local copy. Several callers may wait for the same
 // round.
 type refreshRound struct {
-	// keys are true for the configs that are known to be deleted if their row is missing. Others are
-	// left to a full comparison, because a restore may be in progress.
+	// keys are true for the configs that are known to be deleted if their row is missing. Unless the
+	// history confirms that, others are left to a full comparison, because a restore may be in progress.
 	keys  map[configs.Key]bool
 	lists bool
 	all   bool // see [Store.Reload]
@@ -152,8 +152,9 @@ func (s *Store) runRound(r *refreshRound) error {
 	for k := range r.keys {
 		keys = append(keys, k)
 	}
+	removable := maps.Clone(r.keys)
 	for chunk := range slices.Chunk(keys, refreshBatchKeys) {
-		if err := s.reloadConfigs(chunk, r.keys, nil, s.opt.QueryTimeout); err != nil {
+		if err := s.reloadConfigs(chunk, removable, nil, nil, s.opt.QueryTimeout); err != nil {
 			return err
 		}
 	}
@@ -175,8 +176,9 @@ func (s *Store) reloadLists() error {
 }
 
 // reloadConfigs reloads configs from the table only, or from all tables if that is nil. It removes
-// only the removable ones. The caller must hold the refreshing semaphore.
-func (s *Store) reloadConfigs(keys []configs.Key, removable map[configs.Key]bool, only *configTable, timeout time.Duration) error {
+// only the removable ones, which count as deleted unless they are lost. The caller must hold the
+// refreshing semaphore.
+func (s *Store) reloadConfigs(keys []configs.Key, removable, lost map[configs.Key]bool, only *configTable, timeout time.Duration) error {
 	found, tables := map[configs.Name]*configs.Config{}, []*configTable{only}
 	if err := s.query(context.Background(), timeout, func(q session) error {
 		if only == nil {
@@ -189,18 +191,31 @@ func (s *Store) reloadConfigs(keys []configs.Key, removable map[configs.Key]bool
 			}
 			maps.Copy(found, rows)
 		}
-		return nil
+		if only != nil { // a full comparison has read the history
+			return nil
+		}
+		return q.confirmDeletions(keys, found, removable)
 	}); err != nil {
 		return err
 	}
 	changes, err := s.diff(keys, removable, tables, found)
-	if err == nil && !changes.Empty() {
-		err = s.copy.Change(context.Background(), nil, func([]*configs.Config) (configs.Changes, error) { return changes, nil })
+	if err == nil {
+		changes.History, err = s.withdrawals(changes, lost)
+	}
+	if err == nil {
+		err = s.changeCopy(context.Background(), changes)
 	}
 	if err == nil {
 		s.index.update(found, changes.Remove)
 	}
 	return err
+}
+
+func (s *Store) changeCopy(ctx context.Context, changes configs.Changes) error {
+	if changes.Empty() {
+		return nil
+	}
+	return s.copy.Change(ctx, nil, func([]*configs.Config) (configs.Changes, error) { return changes, nil })
 }
 
 // diff returns the changes that make the local copy match the rows found in the given tables.

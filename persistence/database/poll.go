@@ -30,6 +30,9 @@ type watch struct {
 	adopted  bool     // a server has been in use
 	reported Status
 
+	deletionsRead int64 // the id of the last history entry that readDeletions has covered
+	claimed       bool  // this process has tried to give the database an ID
+
 	lastLists time.Time // when the lists were last read
 	due       time.Time // of the next full comparison
 	notBefore time.Time // the earliest full comparison that a sample can cause
@@ -48,7 +51,7 @@ type watch struct {
 func (s *Store) Reread(keys ...configs.Key) {
 	s.rereadMu.Lock()
 	defer s.rereadMu.Unlock()
-	s.lastReread = s.enqueue(keySet(keys, true), len(keys) == 0)
+	s.lastReread = s.enqueue(keySet(keys, false), len(keys) == 0)
 	s.refreshRequested.Send()
 }
 
@@ -214,6 +217,14 @@ func (s *Store) poll(ctx context.Context) error {
 		if err := s.refresh(ctx, keys, lists); err != nil {
 			return err
 		}
+	}
+	if lists {
+		if err := s.readID(ctx, m); err != nil {
+			return err
+		}
+	}
+	if err := errors.Join(s.readDeletions(ctx), s.endLoss(m)); err != nil {
+		return err
 	}
 	if !w.hold.since.IsZero() { // a comparison is scheduled
 		return nil

@@ -78,14 +78,15 @@ func (q session) servedOf(t *configTable, rows []rowSummary) (served []rowSummar
 	for _, r := range rows {
 		byName[r.name] = append(byName[r.name], r)
 	}
-	if slices.Contains(q.configTables, t) { // migrateGray removes what is left in a legacy table
-		if err := q.readFates(byName); err != nil {
-			return nil, err
-		}
+	if err := q.readFates(byName); err != nil {
+		return nil, err
 	}
+	showsAll := slices.Contains(q.legacyTables, t) && !q.publicOnly // to migrateGray, which removes what is left there
 	for _, rows := range byName {
 		r, d := q.choose(rows)
-		r.doubt = d
+		if r.doubt = d; d == hidden && showsAll {
+			r.doubt = unpaired
+		}
 		served = append(served, r)
 	}
 	slices.SortFunc(served, func(a, b rowSummary) int { return cmp.Compare(a.id, b.id) })

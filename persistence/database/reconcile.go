@@ -55,6 +55,9 @@ func (s *Store) reconcile(ctx context.Context, why trigger) error {
 	var d *difference
 	m, err := s.inspect(ctx, server, why)
 	if err == nil {
+		err = s.readID(ctx, m)
+	}
+	if err == nil {
 		d, err = s.compare(ctx, m, why)
 	}
 	if err != nil {
@@ -71,6 +74,7 @@ func (s *Store) reconcile(ctx context.Context, why trigger) error {
 	}
 
 	now := time.Now()
+	restored := w.hold.blocked || d.blocks() || s.otherDatabase()
 	v := w.hold.decide(d.findings, why, now, &s.opt)
 	took := now.Sub(began)
 	w.sample, w.notBefore = sample{}, now.Add(min(3*took, s.opt.SettleTime))
@@ -82,12 +86,27 @@ func (s *Store) reconcile(ctx context.Context, why trigger) error {
 		s.primary.Store(nil)
 		return errUnsettled
 	}
-	kept := s.keep(d, v, why)
-	if err := s.adopt(m); err != nil {
+	if v == applyAll {
+		if err := s.claim(ctx, m, d); err != nil {
+			return err
+		}
+	}
+	if restored {
+		w.deletionsRead = 0
+	}
+	cause := w.schema.Loss.after(d, why, restored)
+	if resumed := !w.adopted && cause != noLoss && !restored; resumed { // the previous run has kept what is gone
+		v = keepVanished
+	}
+	kept := s.keep(d, v, why, cause)
+	if err := s.adopt(m, cause); err != nil {
 		return err
 	}
 	if v != awaitSettling {
-		if err := s.applyDifference(ctx, m, d, kept); err != nil {
+		if err := s.applyDifference(ctx, m, d, kept, cause.lostKeys(d, restored)); err != nil {
+			return err
+		}
+		if err := errors.Join(s.readDeletions(ctx), s.endLoss(m)); err != nil {
 			return err
 		}
 		w.doubts = d.doubts
@@ -101,8 +120,11 @@ func (s *Store) reconcile(ctx context.Context, why trigger) error {
 
 // keep decides which missing configs and users are still served, and returns those configs. The others
 // count as vanished until they have been removed.
-func (s *Store) keep(d *difference, v verdict, why trigger) map[configs.Key]bool {
+func (s *Store) keep(d *difference, v verdict, why trigger, cause loss) map[configs.Key]bool {
 	kept, now := d.vanishedKeys, time.Now()
+	if cause == wiped || s.watch.schema.Loss == wiped { // the time limit begins once the database has been restored
+		s.watch.keepUntil = now.Add(s.opt.KeepVanished)
+	}
 	if why == requested || v != awaitSettling && !now.Before(s.watch.keepUntil) {
 		kept = nil
 		s.keepUsers.Store(false)
@@ -133,7 +155,7 @@ func (s *Store) keep(d *difference, v verdict, why trigger) map[configs.Key]bool
 }
 
 // applyDifference reloads the configs that differ, except for the missing ones that are kept.
-func (s *Store) applyDifference(ctx context.Context, m *primary, d *difference, kept map[configs.Key]bool) error {
+func (s *Store) applyDifference(ctx context.Context, m *primary, d *difference, kept, lost map[configs.Key]bool) error {
 	grayKeys := slices.Collect(maps.Keys(s.watch.feed.grays))
 	if err := s.migrateGray(ctx, grayKeys); err != nil {
 		return err
@@ -144,7 +166,7 @@ func (s *Store) applyDifference(ctx context.Context, m *primary, d *difference, 
 	hadCopy := s.copyComplete()
 	for _, t := range m.configTables {
 		s.reportUnreadable(t, d.unreadable[t])
-		b := batch{store: s, table: t, keys: map[configs.Key]bool{}}
+		b := batch{store: s, table: t, keys: map[configs.Key]bool{}, lost: lost}
 		for _, r := range d.stale[t] {
 			if hadCopy {
 				s.index.markUnannounced(r.name.Key)
@@ -192,6 +214,7 @@ type batch struct {
 	store *Store
 	table *configTable
 	keys  map[configs.Key]bool // as in refreshRound
+	lost  map[configs.Key]bool
 	size  int
 	err   error
 }
@@ -208,7 +231,7 @@ func (b *batch) flush() {
 	if len(b.keys) > 0 && b.err == nil {
 		b.store.refreshing <- struct{}{}
 		// Megabytes; a timeout would restart the whole comparison.
-		b.err = b.store.reloadConfigs(slices.Collect(maps.Keys(b.keys)), b.keys, b.table, longTimeout)
+		b.err = b.store.reloadConfigs(slices.Collect(maps.Keys(b.keys)), b.keys, b.lost, b.table, longTimeout)
 		<-b.store.refreshing
 	}
 	clear(b.keys)

@@ -1,6 +1,7 @@
 package database
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"encoding/json"
@@ -173,7 +174,9 @@ func (m *primary) detectFeatures(q session) error {
 type schemaRecord struct {
 	Server string        `json:"server"`
 	Tables tableVersions `json:"tables"`
-	Seen   []string      `json:"seen"` // all tables that ever existed
+	Seen   []string      `json:"seen"`           // all tables that ever existed
+	Loss   loss          `json:"loss,omitempty"` // of the configs that the copy keeps although their rows are gone
+	ID     string        `json:"id,omitempty"`   // the last one that the database had; see identity.go
 }
 
 func (s *Store) schemaFile() string { return filepath.Join(s.opt.CopyDir, "tables.json") }
@@ -193,12 +196,12 @@ func (s *Store) readSchema() {
 }
 
 // adopt makes m the server in use, and records its tables.
-func (s *Store) adopt(m *primary) error {
+func (s *Store) adopt(m *primary, cause loss) error {
 	old := s.watch.schema
-	r := schemaRecord{m.name, m.tableVersions, slices.AppendSeq(slices.Clone(old.Seen), maps.Keys(m.tableVersions))}
+	r := schemaRecord{m.name, m.tableVersions, slices.AppendSeq(slices.Clone(old.Seen), maps.Keys(m.tableVersions)), cause, cmp.Or(s.identity.current(), old.ID)}
 	slices.Sort(r.Seen)
 	r.Seen = slices.Compact(r.Seen)
-	if r.Server != old.Server || !maps.Equal(r.Tables, old.Tables) {
+	if r.Server != old.Server || r.Loss != old.Loss || r.ID != old.ID || !maps.Equal(r.Tables, old.Tables) {
 		data, err := json.Marshal(r)
 		if err == nil {
 			err = files.WriteAtomic(s.schemaFile(), data, 0o600)
@@ -220,10 +223,13 @@ func (s *Store) sameDatabase() bool {
 	return slices.ContainsFunc(s.servers, func(db *server) bool { return db.name == s.watch.schema.Server })
 }
 
+// otherDatabase reports whether the local copy is known to come from none of the configured servers.
+func (s *Store) otherDatabase() bool { return s.watch.schema.Server != "" && !s.sameDatabase() }
+
 // rejectUnknownDatabase makes it a permanent error that a database is incomplete, if the local copy
 // comes from another one. That is a wrong db.url rather than a restore.
 func (s *Store) rejectUnknownDatabase(err error) error {
-	if classify(err).kind != restoring || errors.Is(err, errReplaced) || s.watch.schema.Server == "" || s.sameDatabase() {
+	if classify(err).kind != restoring || errors.Is(err, errReplaced) || !s.otherDatabase() {
 		return err
 	}
 	return &dbError{permanent, fmt.Errorf("%w; the local copy is from %s: check db.url", classify(err), s.watch.schema.Server)}

@@ -48,6 +48,9 @@ type sharedConfigs struct {
 	shared Shared
 }
 
+// LocalCopy returns the local copy, whose history says which configs were deleted; see deletions.go.
+func (s sharedConfigs) LocalCopy() configs.Store { return s.shared.Store.copy }
+
 // Change implements [configs.Store].
 func (s sharedConfigs) Change(
 	ctx context.Context, names []configs.Name, change func([]*configs.Config) (configs.Changes, error),

@@ -56,6 +56,9 @@ func (s *Store) recordHealth(err error) {
 		s.opt.Logger.Warn("the database is being restored: serving reads from the local copy and rejecting writes", "reason", p)
 	case status.Restoring:
 		s.opt.Logger.Warn("the database is changing wholesale: serving reads from the local copy until it has settled")
+	case status.Vanished > 0 && s.watch.schema.Loss == wiped:
+		s.opt.Logger.Error("the database has lost all its configs, which are still served: "+
+			"restore it, or accept the loss with POST /nacos/v1/cs/ops/localCache", "rows", status.Vanished)
 	case status.Vanished > 0:
 		s.opt.Logger.Error("many configs, or all users, have vanished from the database without history entries, and are still served: "+
 			"finish the restore, or accept the loss with POST /nacos/v1/cs/ops/localCache", "rows", status.Vanished, "until", s.watch.keepUntil)

@@ -99,6 +99,7 @@ type Store struct {
 	failures atomic.Int64            // see Failures
 	status   atomic.Pointer[Status]
 	notes    atomic.Pointer[[]Note]
+	identity identity
 	watch    watch
 
 	bolt       *standalone.Store // holds the local copy of the configs

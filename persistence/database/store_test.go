@@ -40,6 +40,7 @@ func testPlatform(t *testing.T, platform string) {
 			"configurations": testConfigurations, "open errors": testOpenErrors, "nacos": testNacos, "gray": testGray, "recorded": testRecorded, "clock": testClock, "many rows": testManyRows,
 			"public rows": testPublicRows, "public writes": testPublicWrites, "stays hidden": testStaysHidden,
 			"republished": testRepublished, "deleted by Nacos 3.3": testDeletedByNacos33, "half copied": testHalfCopied,
+			"known deletions": testKnownDeletions, "wiped": testWiped, "lost configs": testLostConfigs, "identity": testIdentity,
 			"Nacos 3.3": testNacos33, "repairs": testRepairs,
 			"polling": testPolling, "late entry": testLateEntry, "administrators": testAdministrators, "bindings": testBindings,
 			"many account changes": testManyAccountChanges, "rejection in a batch": testRejectionInABatch,

@@ -102,7 +102,7 @@ func (s *Store) createTables(q session) error {
 // tablesToCreate returns the missing tables that no restore is about to create.
 func (s *Store) tablesToCreate(q session) ([]string, error) {
 	record := s.watch.schema
-	if record.Server != "" && !s.sameDatabase() {
+	if s.otherDatabase() {
 		cached, err := s.copy.Load()
 		if err != nil || len(cached) > 0 {
 			return nil, err

@@ -10,9 +10,16 @@ import (
 )
 
 // An application that is notified of a missing config discards its copy. But a config is also missing
-// from a store that is new, or waits for its restore. So with embedded storage, listeners are notified
-// only of a config that is known to have been withdrawn: deleted, or left by its gray release. This
-// node has either seen that happen, or reads it in the history.
+// from a store that is new, or waits for its restore. So listeners are notified only of a config that
+// is known to have been withdrawn: deleted, or left by its gray release. This node has either seen that
+// happen, or reads it in the history.
+
+// copyingStore is a store that serves a local copy of a database. A config can also leave that copy
+// because the database was replaced, so only the copy's history says what was withdrawn.
+type copyingStore interface {
+	// LocalCopy returns the copy. Its history is on this node, and has only how configs came to be missing.
+	LocalCopy() configs.Store
+}
 
 // md5Length tells the MD5 of a copy from a placeholder, such as "null", whose client has no copy to lose.
 const md5Length = 32
@@ -43,7 +50,7 @@ func (s *Service) AnnouncesAbsence(k configs.Key) bool {
 // announcesAbsence is [Service.AnnouncesAbsence] with s.mu held.
 func (s *Service) announcesAbsence(k configs.Key) bool {
 	_, withdrawn := s.withdrawn[k]
-	return withdrawn || s.cfg.SharedStore
+	return withdrawn
 }
 
 // withdrawal says how a config came to be missing. The zero value means that this is unknown.
@@ -54,14 +61,13 @@ type withdrawal struct {
 
 // readWithdrawal returns what the history says about a config's withdrawal. e is its entry in the store.
 func (s *Service) readWithdrawal(k configs.Key, e *configs.Entry) (withdrawal, error) {
-	exists := e != nil && e.Main != nil
-	if s.cfg.SharedStore || exists {
+	if e != nil && e.Main != nil {
 		return withdrawal{}, nil
 	}
-	list, _, err := s.History(k, 0, 1)
+	list, _, err := s.local.History(k, configs.MainHistory, 0, 1)
 	withdraws := func(h *configs.HistoryEntry) bool { return h.Op == configs.Deleted }
 	if err == nil && len(list) == 0 { // it has had only gray releases, and an update may drop addresses
-		list, _, err = s.FullHistory(k, 0, math.MaxInt32)
+		list, _, err = s.local.History(k, configs.FullHistory, 0, math.MaxInt32)
 		withdraws = func(h *configs.HistoryEntry) bool { return h.Op != configs.Inserted }
 	}
 	if i := slices.IndexFunc(list, withdraws); i >= 0 {
@@ -72,10 +78,7 @@ func (s *Service) readWithdrawal(k configs.Key, e *configs.Entry) (withdrawal, e
 
 // readWithdrawals is [Service.readWithdrawal] for all configs. It omits those that were not withdrawn.
 func (s *Service) readWithdrawals(all map[configs.Key]*configs.Entry) (map[configs.Key]withdrawal, error) {
-	if s.cfg.SharedStore {
-		return nil, nil
-	}
-	keys, err := s.HistoryKeys(configs.FullHistory)
+	keys, err := s.local.HistoryKeys(configs.FullHistory)
 	if err != nil {
 		return nil, err
 	}
@@ -93,12 +96,13 @@ func (s *Service) readWithdrawals(all map[configs.Key]*configs.Entry) (map[confi
 }
 
 // trackWithdrawal updates s.withdrawn for a config's new entry. recorded is from [Service.readWithdrawal].
-// The changes count too, because the history of a large config is written after them. s.mu must be held.
+// The changes of an embedded store count too, because the history of a large config is written after them.
+// s.mu must be held.
 func (s *Service) trackWithdrawal(k configs.Key, e *configs.Entry, changes []change, recorded withdrawal) {
 	switch {
-	case s.cfg.SharedStore, e != nil && e.Main != nil:
+	case e != nil && e.Main != nil:
 		delete(s.withdrawn, k)
-	case slices.ContainsFunc(changes, func(c change) bool { return c.before != nil }):
+	case !s.isCopy && slices.ContainsFunc(changes, func(c change) bool { return c.before != nil }):
 		s.withdrawn[k] = withdrawal{time.Now().UnixMilli(), recorded.deleted}
 	case recorded.at != 0:
 		s.withdrawn[k] = recorded

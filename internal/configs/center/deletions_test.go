@@ -39,9 +39,33 @@ func TestEmptyStoreAnnouncesNoDeletion(t *testing.T) {
 	c.wantNoNotification(t, "the restore")
 	remove(t, s, configs.Main)
 	c.wantNotification(t, "the deletion")
+}
 
-	shared := start(t, &configstest.Memory{}, func(c *Config) { c.SharedStore = true })
-	listen(shared, configs.Caller{}).add(t, configs.MD5("mine"), true)
+// copiedStore is its own local copy.
+type copiedStore struct{ configstest.Memory }
+
+func (s *copiedStore) LocalCopy() configs.Store { return s }
+
+func TestLossOfACopyIsNoDeletion(t *testing.T) {
+	s := start(t, &copiedStore{})
+	publish(t, s, configs.Main, "mine")
+	c := listen(s, configs.Caller{})
+	c.add(t, configs.MD5("mine"), false)
+	removeWithoutHistory(t, s)
+	c.wantNoNotification(t, "a loss")
+	publish(t, s, configs.Main, "mine")
+	remove(t, s, configs.Main)
+	c.wantNotification(t, "a deletion")
+}
+
+func removeWithoutHistory(t *testing.T, s *Service) {
+	t.Helper()
+	names := []configs.Name{{Key: key}}
+	if err := s.change(t.Context(), names, func([]*configs.Config, int64) (configs.Changes, error) {
+		return configs.Changes{Remove: names}, nil
+	}); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // A node that has never had a config reads its end in the history: at its start, or from a snapshot.
@@ -82,12 +106,7 @@ func TestDeletionWithoutHistory(t *testing.T) {
 	store := &configstest.Memory{}
 	s := start(t, store, func(c *Config) { c.HistoryRetention = -time.Hour })
 	publish(t, s, configs.Main, "mine")
-	name := configs.Name{Key: key}
-	if err := s.change(t.Context(), []configs.Name{name}, func([]*configs.Config, int64) (configs.Changes, error) {
-		return configs.Changes{Remove: []configs.Name{name}}, nil
-	}); err != nil {
-		t.Fatal(err)
-	}
+	removeWithoutHistory(t, s)
 	c := listen(s, configs.Caller{})
 	c.add(t, configs.MD5("mine"), true)
 	s.forgetWithdrawals()

@@ -93,10 +93,16 @@ func (s *Service) repeatsEarlierVersion(p *configs.Publish) bool {
 }
 
 func (s *Service) pruneHistory(ctx context.Context) {
-	if !s.cfg.PrunesHistory() {
-		return
+	if s.isCopy { // each node has its own
+		s.prune(ctx, s.local)
 	}
-	err := s.cfg.Store.PruneHistory(ctx, time.Now().Add(-s.cfg.HistoryRetention).UnixMilli())
+	if s.cfg.PrunesHistory() {
+		s.prune(ctx, s.cfg.Store)
+	}
+}
+
+func (s *Service) prune(ctx context.Context, store configs.Store) {
+	err := store.PruneHistory(ctx, time.Now().Add(-s.cfg.HistoryRetention).UnixMilli())
 	if err != nil && ctx.Err() == nil {
 		s.cfg.Logger.Warn("failed to prune the config history; will retry", "err", err)
 	}

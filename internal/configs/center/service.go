@@ -48,6 +48,9 @@ type Config struct {
 // Service is the configuration service of a node. Safe for concurrent use.
 type Service struct {
 	cfg Config
+	// local has the history that tells of withdrawals. It is the store, or its copy; see [copyingStore].
+	local  configs.Store
+	isCopy bool
 
 	// reloadMu is held from reading a key from the store until the result is visible, so that an
 	// older read cannot overwrite a newer one.
@@ -105,6 +108,10 @@ func New(cfg Config) (*Service, error) {
 		topics: map[configs.Key]*topic{}, withdrawn: map[configs.Key]withdrawal{},
 		index: newIndex(), grayOnly: map[configs.Key]struct{}{}, listenersAt: map[string]map[*Listener]struct{}{},
 		dirty: dirtySet{wake: wake.New(), keys: map[configs.Key]bool{}, writing: map[configs.Key]int{}},
+	}
+	s.local = cfg.Store
+	if store, ok := cfg.Store.(copyingStore); ok {
+		s.local, s.isCopy = store.LocalCopy(), true
 	}
 	s.exits.id = rand.Uint64()
 	cfg.Store.OnChange(s.dirty.mark)
