@@ -63,6 +63,7 @@ type Member struct {
 	Store             string          // id of its store; "" if it knows none
 	Stall             nodestate.Stall // of its replica of the raft store
 	Database          Database
+	DatabaseID        string // of its external database; "" if it knows none
 	// Reach is how many nodes it can exchange messages with, if that is not all; see [Cutoff].
 	Reach    int
 	Status   Status
@@ -122,6 +123,7 @@ const (
 	tagLeaderless        = "nl"
 	tagSlowDisk          = "sd"
 	tagDatabase          = "db"
+	tagDatabaseID        = "di"
 	tagReach             = "r"
 )
 
@@ -130,6 +132,9 @@ const (
 	maxRelease        = 24
 	maxHostAndRelease = 259
 )
+
+// maxHostAndDatabaseID leaves room for the other tags. Beside a longer host name, the ID stays unknown.
+const maxHostAndDatabaseID = 200
 
 // tags is the inverse of parseMember.
 func (m *Member) tags() map[string]string {
@@ -171,6 +176,9 @@ func (m *Member) tags() map[string]string {
 	if m.Database != DatabaseUnknown {
 		t[tagDatabase] = string(m.Database)
 	}
+	if m.DatabaseID != "" && len(m.Host)+len(m.DatabaseID) <= maxHostAndDatabaseID {
+		t[tagDatabaseID] = m.DatabaseID
+	}
 	if m.Reach > 0 {
 		t[tagReach] = strconv.Itoa(m.Reach)
 	}
@@ -199,6 +207,7 @@ func parseMember(process string, t map[string]string) (*Member, bool) {
 		Store:             t[tagStore],
 		Stall:             parseStall(t),
 		Database:          Database(t[tagDatabase]),
+		DatabaseID:        t[tagDatabaseID],
 	}
 	if m.Cluster != OriginalCluster {
 		m.Store = cmp.Or(m.Cluster, m.Store)

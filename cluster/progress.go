@@ -88,6 +88,7 @@ type Health struct {
 // better returns the ready nodes that make more progress than m with the raft store, and those that
 // do with the database.
 func (ms *Members) better(m *Member) (store, database []*Member) {
+	lacksDatabase := m.Database == DatabaseDown || m.Database != DatabaseUnknown && ms.Strayed(m)
 	for _, o := range ms.list {
 		if o.ID == m.ID || !o.Up() || o.State != Ready {
 			continue
@@ -95,7 +96,7 @@ func (ms *Members) better(m *Member) (store, database []*Member) {
 		if o.Stall.BetterThan(m.Stall) {
 			store = append(store, o)
 		}
-		if (o.Database == DatabaseUp || o.Database == DatabaseVanished) && m.Database == DatabaseDown {
+		if o.hasDatabase() && lacksDatabase {
 			database = append(database, o)
 		}
 	}

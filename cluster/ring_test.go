@@ -110,18 +110,20 @@ func TestLargestTagsFit(t *testing.T) {
 		ID: id, Host: strings.Repeat("h", 253), HTTPPort: 65535, ActorPort: 65535, RaftPort: 65535, SerfPort: 65535,
 		Version: "2.0.3", Release: strings.Repeat("1", 100), Protocols: protocol.Supported(), State: Joining, ReadyToUpgrade: &no,
 		Bootstrapped: true, Tunneled: true, Remote: true, DoubleWriteClosed: true, Removed: id, Cluster: OriginalCluster, Store: id[:16],
-		Stall: nodestate.FullAndBehind, Database: DatabaseUp,
+		Stall: nodestate.FullAndBehind, Database: DatabaseUp, DatabaseID: id[:16],
 		startID: uint64(time.Now().UnixMilli()),
 	}
-	size := 4 // serf's magic byte, and MessagePack's header of a map
-	for key, value := range m.tags() {
-		size += 1 + len(key) + 1 + len(value)
-		if len(value) > 31 {
-			size += 2
+	for ; m.Host != ""; m.Host = m.Host[1:] { // a shorter name leaves room for more tags
+		size := 4 // serf's magic byte, and MessagePack's header of a map
+		for key, value := range m.tags() {
+			size += 1 + len(key) + 1 + len(value)
+			if len(value) > 31 {
+				size += 2
+			}
 		}
-	}
-	if size > 512 {
-		t.Errorf("the tags take %d bytes", size)
+		if size > 512 {
+			t.Errorf("with a host name of %d bytes, the tags take %d", len(m.Host), size)
+		}
 	}
 }
 
@@ -129,7 +131,7 @@ func TestTagsRoundTrip(t *testing.T) {
 	yes := true
 	m := &Member{
 		ID: "8f0c9f3e-1d7a-4d38-9a3c-1a2b3c4d5e6f", Process: "p", Host: "fe80::1", HTTPPort: 65535, ActorPort: 1, RaftPort: 2, SerfPort: 3,
-		Version: "2.0.3", Release: "0.2.0", State: Ready, ReadyToUpgrade: &yes, Bootstrapped: true, Intent: "3,,false", Cluster: OriginalCluster, Store: "s", Tunneled: true, Stall: nodestate.SlowDisk, Database: DatabaseDown, startID: uint64(time.Now().UnixMilli()),
+		Version: "2.0.3", Release: "0.2.0", State: Ready, ReadyToUpgrade: &yes, Bootstrapped: true, Intent: "3,,false", Cluster: OriginalCluster, Store: "s", Tunneled: true, Stall: nodestate.SlowDisk, Database: DatabaseDown, DatabaseID: "d", startID: uint64(time.Now().UnixMilli()),
 	}
 	got, ok := parseMember("p", m.tags())
 	if !ok || *got.ReadyToUpgrade != yes {

@@ -197,8 +197,8 @@ func (d *Directory) Problem(ms *cluster.Members, m *cluster.Member) string {
 			store = m.Addr() + ": " + err.Error() // gossip has no room for the reason
 		}
 	}
-	if m.State == cluster.Joining {
-		store = cmp.Or(store, ms.OtherStorage(m))
+	if m.State == cluster.Joining || ms.Strayed(m) {
+		store = cmp.Or(store, d.OtherStorage(ms, m))
 	}
 	return cmp.Or(ms.Incompatibility(m.ID), store)
 }

@@ -59,7 +59,7 @@ type facts struct {
 	Store     string   // the store has not caught up
 	BestCopy  bool     // the store once had all data, and no ready node does better
 	Java      string   // the data of the Java nodes is incomplete
-	Storage   string   // the cluster uses another kind
+	Storage   string   // the cluster uses another kind, or another database
 
 	LaterNacos string // one runs at a member's address
 }

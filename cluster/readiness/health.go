@@ -69,7 +69,7 @@ func (rd *Controller) announceProgress() {
 	var before, problem string
 	gossip.Announce(func(self *cluster.Member) {
 		before = self.Problem()
-		self.Stall, self.Database = rd.dir.Raft.Stall(), rd.cfg.Database()
+		self.Stall, self.Database, self.DatabaseID = rd.dir.Raft.Stall(), rd.cfg.Database(), rd.cfg.DatabaseID()
 		if at := rd.noStore.Load(); self.Stall == nodestate.NoLeader && at != nil && time.Since(*at) < firstContactTime {
 			self.Stall = nodestate.NoStall
 		}

@@ -21,6 +21,13 @@ func (n *Node) reloadDatabase(ctx context.Context) error {
 	return err
 }
 
+func (n *Node) databaseID() string {
+	if n.database == nil {
+		return ""
+	}
+	return n.database.ID()
+}
+
 func (n *Node) databaseStatusChanged(s database.Status) {
 	e := events.Event{Kind: events.DatabaseSettled, Details: &events.Details{Member: n.directory.Addr}}
 	switch {

@@ -152,6 +152,7 @@ func (n *Node) buildReadiness(context.Context) (err error) {
 		Routes:        n.services.Mesh,
 		Stale:         n.views.Stale,
 		Database:      n.databaseProgress,
+		DatabaseID:    n.databaseID,
 		StallChanged:  n.hooks.stallChanged,
 		OnUnready:     n.becameUnready,
 		OnWaiting:     n.printWaiting,
@@ -191,6 +192,9 @@ func (n *Node) joinCluster(ctx context.Context) (err error) {
 	n.run(n.upgrade.Run, causedBy(events.Java, n.mirror.Run))
 	n.background(causedBy(events.Java, n.mirror.Sync))
 	n.run(func(ctx context.Context) { n.failOn(n.peers.Run(ctx)) })
+	if n.database != nil {
+		n.background(n.directory.RememberDatabase)
+	}
 	if n.cfg.Remote {
 		n.background(n.peers.AvoidLeadership)
 	}
@@ -203,17 +207,18 @@ func (n *Node) startGossip(ctx context.Context, c cluster.Config) (err error) {
 	}
 	intent := n.peers.Intent()
 	self := cluster.Member{
-		ID:        n.directory.ID,
-		Host:      n.cfg.IP,
-		HTTPPort:  n.ports.httpPort(),
-		ActorPort: n.cfg.ActorPort(),
-		RaftPort:  n.cfg.RaftPort(),
-		SerfPort:  n.cfg.SerfPort(),
-		Version:   n.cfg.AsVersion,
-		Release:   n.opts.Version,
-		Cluster:   n.directory.ClusterID(),
-		Store:     n.raft.StoreID(),
-		Database:  n.databaseProgress(),
+		ID:         n.directory.ID,
+		Host:       n.cfg.IP,
+		HTTPPort:   n.ports.httpPort(),
+		ActorPort:  n.cfg.ActorPort(),
+		RaftPort:   n.cfg.RaftPort(),
+		SerfPort:   n.cfg.SerfPort(),
+		Version:    n.cfg.AsVersion,
+		Release:    n.opts.Version,
+		Cluster:    n.directory.ClusterID(),
+		Store:      n.raft.StoreID(),
+		Database:   n.databaseProgress(),
+		DatabaseID: n.databaseID(),
 		// This must be in the first gossip message, or a new node could bootstrap a second cluster
 		// with restarting nodes.
 		Bootstrapped: intent == "",
