@@ -65,7 +65,8 @@ func (m *Member) differsFrom(o *Member) bool {
 // Strayed reports whether m is on another database than a majority of the nodes that are up, which all
 // serve from the same one. A node that has served can get there, if its address leads elsewhere.
 func (ms *Members) Strayed(m *Member) bool {
-	if m.DatabaseID == "" || m.Database == DatabaseRestoring {
+	mayCatchUp := m.Database == DatabaseRestoring && m.State == Ready // it has yet to follow the same restore
+	if m.DatabaseID == "" || mayCatchUp {
 		return false
 	}
 	up, most, byID := 0, 0, map[string]int{}

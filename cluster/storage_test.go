@@ -46,11 +46,12 @@ func TestOtherStorage(t *testing.T) {
 	}
 }
 
-// The first node serves, and yields only to a majority on one other database.
+// The first node yields only to a majority on one other database.
 func TestStrayedNodeYields(t *testing.T) {
 	for nodes, yields := range map[string]bool{
 		"D:2 D:1 D:1": true, "D:1 D:1 D:2": false, "D:1 D:2 D:3": false, "D:2 D:1 DEAD:1": false, "D:1 d:2 d:2": false,
 		"D D:1 D:1": false, "D:2 D:1 D": false, "RESTORING:2 D:1 D:1": false, "D:2 DOWN:1 DOWN:1": false,
+		"restoring:2 D:1 D:1": true, // it has yielded already, and still has the other database's data
 	} {
 		ms := storageOf(nodes)
 		if h := ms.Compare(ms.list[0], []string{"a", "b", "c"}); h.Yield != yields || h.Isolated != yields {

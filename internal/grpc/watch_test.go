@@ -12,7 +12,6 @@ import (
 	"nactor/internal/auth"
 	"nactor/internal/auth/access/accesstest"
 	"nactor/internal/configs"
-	"nactor/internal/configs"
 	"nactor/internal/naming"
 )
 

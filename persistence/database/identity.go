@@ -18,7 +18,7 @@ const (
 	idLength      = 12
 )
 
-// identity has the ID that was last read. It is safe for concurrent use.
+// identity has the ID of the database that the local copy follows. It is safe for concurrent use.
 type identity struct {
 	mu        sync.Mutex
 	id        string    // "" if the database has none
@@ -47,26 +47,32 @@ func (s *Store) ID() string {
 	x := &s.identity
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if time.Since(x.changedAt) < 2*s.opt.SettleTime {
+	if time.Since(x.changedAt) < s.opt.SettleTime {
 		return ""
 	}
 	return x.id
 }
 
 // readID reads the ID. A database without the table, or without the privilege to read it, has none.
-func (s *Store) readID(ctx context.Context, m *primary) error {
-	var id string
-	var err error
-	if m.columns.has(idTable) {
-		err = m.query(ctx, s.opt.QueryTimeout, func(q session) error {
-			return q.each(func(rows cursor) error { return rows.Scan(&id) }, "SELECT id FROM "+idTable+" WHERE slot = 1")
-		})
+func (m *primary) readID(ctx context.Context) (id string, err error) {
+	if !m.columns.has(idTable) {
+		return "", nil
 	}
-	if err != nil && !fromServer(err) {
-		return err
+	err = m.query(ctx, longTimeout, func(q session) error {
+		return q.each(func(rows cursor) error { return rows.Scan(&id) }, "SELECT id FROM "+idTable+" WHERE slot = 1")
+	})
+	if fromServer(err) && (classify(err).kind == restoring || classify(err).kind == permanent) {
+		return "", nil
 	}
-	s.identity.set(id)
-	return nil
+	return id, err
+}
+
+func (s *Store) refreshID(ctx context.Context, m *primary) error {
+	id, err := m.readID(ctx)
+	if err == nil {
+		s.identity.set(id)
+	}
+	return err
 }
 
 // claim gives the database an ID if it has none, once in each run. No restore may be in progress, whose
@@ -95,7 +101,7 @@ func (s *Store) claim(ctx context.Context, m *primary, d *difference) error {
 		return refused
 	})
 	if err == nil {
-		err = s.readID(ctx, m)
+		err = s.refreshID(ctx, m)
 	}
 	if w.claimed = err == nil; w.claimed && s.identity.current() == "" {
 		s.opt.Logger.Info("the database has no ID, so a node on another database is not detected: see docs/database.md", "err", refused)

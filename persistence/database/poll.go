@@ -218,16 +218,16 @@ func (s *Store) poll(ctx context.Context) error {
 			return err
 		}
 	}
-	if lists {
-		if err := s.readID(ctx, m); err != nil {
-			return err
-		}
-	}
 	if err := errors.Join(s.readDeletions(ctx), s.endLoss(m)); err != nil {
 		return err
 	}
 	if !w.hold.since.IsZero() { // a comparison is scheduled
 		return nil
+	}
+	if lists {
+		if err := s.refreshID(ctx, m); err != nil {
+			return err
+		}
 	}
 	return s.query(ctx, s.opt.QueryTimeout, func(q session) error {
 		differs, err := s.checkSample(q, changed)

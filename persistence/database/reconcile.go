@@ -53,9 +53,10 @@ func (s *Store) reconcile(ctx context.Context, why trigger) error {
 		return s.rejectUnknownDatabase(err)
 	}
 	var d *difference
+	var id string
 	m, err := s.inspect(ctx, server, why)
 	if err == nil {
-		err = s.readID(ctx, m)
+		id, err = m.readID(ctx)
 	}
 	if err == nil {
 		d, err = s.compare(ctx, m, why)
@@ -81,6 +82,9 @@ func (s *Store) reconcile(ctx context.Context, why trigger) error {
 	w.due = now.Add(reconcileInterval)
 	if !w.hold.since.IsZero() {
 		w.compareBy(now.Add(max(took, s.opt.SettleTime/5)))
+	}
+	if follows := v != rejectWrites && v != awaitSettling; follows || s.identity.current() == "" {
+		s.identity.set(id)
 	}
 	if v == rejectWrites {
 		s.primary.Store(nil)

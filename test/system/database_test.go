@@ -109,6 +109,24 @@ func TestUnreadyWithoutAccounts(t *testing.T) {
 	c.must(http.MethodPost, "/nacos/v1/auth/login", url.Values{"username": {"nacos"}, "password": {"An-example-1234"}})
 }
 
+// Of three nodes that start at once, the one on another database stays unready.
+func TestNodeOnAnotherDatabase(t *testing.T) {
+	t.Parallel()
+	server := databasetest.Start(t, databasetest.PostgreSQL)
+	d, another := server.Create(t, "nacos"), server.Create(t, "another")
+	specs := proctest.Cluster(t, 3)
+	for i, d := range []databasetest.Database{d, d, another} {
+		specs[i].Args = append(specs[i].Args, d.ServerArgs()...)
+	}
+	stray := specs[2].Launch(t)
+	proctest.StartAll(t, specs[:2])
+	newClient(t, specs[0].Addr).must(http.MethodPost, configs, config("a", "1"))
+	proctest.Eventually(t, proctest.Timeout, "it says why it waits", func() bool { return strings.Contains(stray.Output(), "uses another database") })
+	if code, body, err := newClient(t, specs[2].Addr).do(http.MethodGet, configs, config("a", "")); code != http.StatusServiceUnavailable {
+		t.Errorf("the config on that node: %d %s %v", code, body, err)
+	}
+}
+
 // A node notifies the others of what it publishes, and they notify their listeners. While the
 // database is down, all nodes keep serving everything but config writes, even a node that starts
 // during the outage.
