@@ -56,7 +56,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} configs or users have vanished from the database of {{ $labels.instance }}"
-          description: They are served for ten minutes. Restore them, or accept the loss with POST /nacos/v1/cs/ops/localCache.
+          description: They are served for ten minutes, or without a limit if the database has lost all configs. Restore them, or accept the loss with POST /nacos/v1/cs/ops/localCache.
       - alert: NactorNodesDiffer
         expr: max by (job) (nacos_monitor{job="nactor", module="naming", name="ipCount"}) - min by (job) (nacos_monitor{job="nactor", module="naming", name="ipCount"}) > 0.05 * max by (job) (nacos_monitor{job="nactor", module="naming", name="ipCount"})
         for: 5m
