@@ -23,7 +23,7 @@ func (r *request) explainDenial(err error) string {
 	text = asSentence(text)
 	if r.authRequired() {
 		return text + " This API needs a login because nactor.auth.protect-management, nacos.core.auth.admin.enabled " +
-			"or nacos.core.auth.console.enabled is true."
+			"or nacos.core.auth.console.enabled is true, explicitly or as a default of Nacos 3."
 	}
 	if r.proxied() || r.fromUnknownPage() {
 		return text + " nactor.auth.trusted-networks waives the login only for direct requests, not for this proxy or browser"

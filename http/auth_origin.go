@@ -30,8 +30,8 @@ func (r *request) checkOrigin() error {
 	if !control.Protected() {
 		return nil
 	}
-	for _, name := range access.ClientHeaders {
-		for _, value := range r.Request.Header.PeekAll(name) {
+	for name, value := range r.Request.Header.All() {
+		if access.NamesClient(name) {
 			if err := control.CheckForwarded(string(value)); err != nil {
 				return err
 			}

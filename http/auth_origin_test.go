@@ -29,7 +29,8 @@ func TestProtectedModeServesOnlyProbes(t *testing.T) {
 
 	r.from = remoteAddr // a proxy
 	for rejected, requests := range map[bool][][]string{
-		true:  {{"X-Forwarded-For: 10.0.0.1", "x-forwarded-for: 203.0.113.2"}, {"X-Real-IP: 203.0.113.2"}, {"Forwarded: for=203.0.113.2"}},
+		true: {{"X-Forwarded-For: 10.0.0.1", "x-forwarded-for: 203.0.113.2"}, {"X-Real-IP: 203.0.113.2"},
+			{"X-Forwarded-For: 10.0.0.1", "X-Original-Forwarded-For: 203.0.113.2"}, {"Forwarded: for=203.0.113.2"}},
 		false: {{"X-Forwarded-For: 10.0.0.1"}, nil},
 	} {
 		for _, headers := range requests {

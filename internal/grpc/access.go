@@ -50,11 +50,9 @@ func (c *client) checkOrigin(ctx context.Context) error {
 	if !control.Protected() {
 		return nil
 	}
-	for _, name := range access.ClientHeaders {
-		for _, value := range metadata.ValueFromIncomingContext(ctx, name) {
-			if err := control.CheckForwarded(value); err != nil {
-				return err
-			}
+	for _, value := range metadata.ValueFromIncomingContext(ctx, "x-forwarded-for") {
+		if err := control.CheckForwarded(value); err != nil {
+			return err
 		}
 	}
 	return control.CheckPeer(c.transport.remote.Addr())

@@ -15,7 +15,7 @@ import (
 // Access holds the authentication settings.
 type Access struct {
 	Required      bool        // clients must authenticate
-	Protected     bool        // nobody has decided on Required, so public addresses are not served
+	Protected     bool        // public addresses are not served: nobody has decided on Required, or Allowed is given
 	Secret        auth.Secret // signs tokens; if nil, the nodes agree on one. Never nil when Required
 	OwnKeyDiffers bool        // Secret comes from a setting that Java does not read, and Java's has another key or none
 	JavaSecret    auth.Secret // signs the tokens of the cluster's Java nodes; nil if they use Secret
@@ -49,10 +49,9 @@ type Identity struct{ Header, Value string }
 func (r *reader) access() Access {
 	a := Access{
 		Required:      r.bool(keyAuth),
-		Protected:     r.p.Value(keyAuth) == "",
 		TrustAllUsers: r.p.Value(keyTrusted) != "",
 		AdminPassword: r.string(keyAdminPassword),
-		Allowed:       read(r, KeyAllowedNetworks, networks),
+		Allowed:       read(r, KeyAllowedNetworks, networksOrNone),
 		Trusted:       r.trustedNetworks(),
 		TrustedHosts:  r.list(keyTrustedHosts),
 		Identity:      Identity{r.string(keyIdentityHeader), r.string(keyIdentityValue)},
@@ -60,9 +59,8 @@ func (r *reader) access() Access {
 	if slices.ContainsFunc(a.TrustedHosts, func(name string) bool { return !validHost(name) }) {
 		r.problem(keyTrustedHosts, "is not a list of host names without ports, such as nacos,nacos.example.org")
 	}
-	if len(a.Allowed) > 0 && !a.Protected {
-		r.warn(KeyAllowedNetworks, "applies only to DNS: HTTP and gRPC accept all addresses, because "+keyAuth+" is set")
-	}
+	limitsAddresses := r.p.Value(KeyAllowedNetworks) != ""
+	a.Protected = r.p.Value(keyAuth) == "" || (limitsAddresses && !a.Required)
 	ttl, secret := r.either(keyTokenTTL, keyTokenTTL20), r.either(keyTokenSecret, keyTokenSecret20)
 	a.TokenTTL = read(r, ttl, seconds(10, maxCount))
 	javaSecret := keyTokenSecret20
@@ -113,13 +111,9 @@ func (r *reader) access() Access {
 // listen address, because local callers connect from it if the server listens on only that address.
 func (r *reader) trustedNetworks() []netip.Prefix {
 	text := r.string(keyTrusted)
-	if text == "none" {
-		return nil
-	}
-	out, err := networks(text)
+	out, err := networksOrNone(text)
 	if err != nil {
-		r.problem(keyTrusted, err.Error()+", or none")
-		return nil
+		r.problem(keyTrusted, err.Error())
 	}
 	listen, err := netip.ParseAddr(r.host(keyAddress))
 	listensOnOne := err == nil && !listen.IsUnspecified() && !listen.IsLoopback()

@@ -100,10 +100,11 @@ func (p *Properties) asNacos(mode Mode) *javaSettings {
 	if mode == Standalone {
 		args = append(args, "--"+keyStandalone+"=true")
 	}
-	if older := filepath.Join(p.home, "init.d"); len(springFiles(older)) > 0 { // as the images up to 2.1.0 do
-		args = append(args, "--spring.config.name=application,custom", "--spring.config.additional-location=file:"+older+"/")
+	// The locations are relative, because the path of the home may have a comma or a wildcard.
+	if len(springFiles(filepath.Join(p.home, "init.d"))) > 0 { // as the images up to 2.1.0 do
+		args = append(args, "--spring.config.name=application,custom", "--spring.config.additional-location=file:init.d/")
 	}
-	args = append(args, "--spring.config.additional-location=file:"+filepath.Join(p.home, "conf")+"/")
+	args = append(args, "--spring.config.additional-location=file:conf/")
 	c := JavaCommand{Args: args}
 	for name, value := range p.env {
 		c.Env = append(c.Env, name+"="+value)
@@ -142,12 +143,14 @@ func demanded(flags []source, java *javaSettings, d demand) (value, from string)
 		if items == nil {
 			continue
 		}
-		value, _, _ := java.expand(items[0]) // Nacos would not start with a broken reference
+		value, _, brokenErr := java.expand(items[0])
 		switch {
 		case s.name == environmentSource && slices.Contains(loginSwitches, d.key):
 		case s.name == environmentSource, s.name == mainFile: // this server has read these itself
 			return "", ""
 		case s.name == DefaultSource: // the version of Nacos is only a guess
+		case brokenErr != nil && isFile: // Nacos would not start either
+			return items[0], s.name
 		case d.asks(value):
 			return value, s.name
 		case isFile:

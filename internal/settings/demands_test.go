@@ -40,6 +40,8 @@ func TestUnprotectedServerDoesNotStart(t *testing.T) {
 		{yml, keyTLSPlain + ": false", grpc + "$NACTOR_NACOS_REMOTE_SERVER_RPC_TLS_COMPATIBILITY=true", keyTLSPlain, yml},
 		{yml, "server:\n  address: 127.0.0.1", "", keyAddress, yml},
 		{"", "", keyAddress + "=0.0.0.0\n$JAVA_OPT=-D" + keyAddress + "=127.0.0.1", keyAddress, "environment variable JAVA_OPT"},
+		{yml, "server.address: ${POD_IP}", "", keyAddress, yml},
+		{"config/a/application.properties", on, "", keyAuth, "config/a/application.properties"},
 		{yml, "spring.sql.init.platform: mysql", "", keyPlatform22, yml},
 		{yml, "nacos.plugin.datasource-dialect.type: postgresql", onOld, keyPlatform33, yml},
 		{yml, "db:\n  url:\n    - jdbc:mysql://new/nacos", keyPlatform + "=mysql\n$MYSQL_SERVICE_HOST=old\n$MYSQL_SERVICE_DB_NAME=nacos\n$MYSQL_SERVICE_USER=u", keyDBURL, yml},
@@ -100,6 +102,20 @@ func TestFileThatCannotBeParsedStopsTheStart(t *testing.T) {
 	}
 }
 
+func TestUnknownSourceStopsTheStartUnlessLoginsAreDecided(t *testing.T) {
+	for _, line := range []string{
+		"spring.config.import=configtree:/run/secrets/", "spring.config.import=file:secrets/*/", "spring.config.import=gone.properties",
+		`$SPRING_APPLICATION_JSON={"nacos":{`,
+	} {
+		if _, err := loadLines(t, home(t, nil), line); !strings.Contains(fmt.Sprint(err), "set "+keyAuth) {
+			t.Errorf("%s: got %v", line, err)
+		}
+		if _, err := loadLines(t, home(t, nil), keyAuth+"=false\n"+line); err != nil {
+			t.Errorf("%s, with logins off: %v", line, err)
+		}
+	}
+}
+
 func TestVariableNeverTurnsLoginOff(t *testing.T) {
 	const key = keyTokenSecret + "=abcdefghijklmnopqrstuvwxyz.0123456789\n"
 	type protection struct{ required, management, protected bool }
@@ -108,6 +124,8 @@ func TestVariableNeverTurnsLoginOff(t *testing.T) {
 		keyAuth + "=${UNSET:}":     {protected: true},
 		keyAuth + "=false":         {},
 		"$NACOS_AUTH_ENABLE=false": {},
+		keyAuth + "=false\n" + KeyAllowedNetworks + "=none":              {protected: true},
+		keyAuth + "=true\n" + KeyAllowedNetworks + "=203.0.113.0/24":     {required: true},
 		keyAuth + "=false\n$NACOS_AUTH_ENABLE=true":                      {required: true},
 		keyAuth + "=true\n$NACOS_AUTH_ENABLE=false":                      {required: true},
 		keyAuth + "=true\n$NACTOR_NACOS_CORE_AUTH_ENABLED=false":         {required: true},

@@ -33,7 +33,7 @@ func TestImageVariables(t *testing.T) {
 
 func TestProbePort(t *testing.T) {
 	defer func(before func() bool) { onContainerHost = before }(onContainerHost)
-	const variables = "$NACOS_AUTH_TOKEN=nil\n$NACOS_AUTH_IDENTITY_KEY=nil\n$NACOS_AUTH_IDENTITY_VALUE=nil\n$NACOS_AUTH_ENABLE=false\n"
+	const variables = "$NACOS_AUTH_TOKEN=nil\n$NACOS_AUTH_IDENTITY_KEY=nil\n$NACOS_AUTH_IDENTITY_VALUE=nil\n$NACOS_AUTH_ENABLE=false\n$NACOS_AUTH_CONSOLE_ENABLE=true\n"
 	const nacos3 = variables + "$KUBERNETES_SERVICE_HOST=127.0.0.1\n"
 	for _, tt := range []struct {
 		lines   string

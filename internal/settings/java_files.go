@@ -36,6 +36,12 @@ func (j *javaSettings) readFiles(jar string) {
 		additional = []string{"file:" + filepath.Join(j.home, "conf") + "/"}
 	}
 	groups := [][]string{{"classpath:/", "classpath:/config/"}, {"./", "./config/"}}
+	entries, _ := os.ReadDir(j.command.path("config")) // it rarely exists
+	for _, e := range entries {
+		if e.IsDir() {
+			groups[1] = append(groups[1], "./config/"+e.Name()+"/")
+		}
+	}
 	if len(locations) > 0 {
 		groups = nil
 	}

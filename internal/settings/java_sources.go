@@ -63,7 +63,11 @@ func readJava(home string, c JavaCommand, edit func(string) string) *javaSetting
 	l.system["user.home"] = cmp.Or(l.system["user.home"], j.env.values["HOME"])
 	j.sources = []source{{argumentSource, l.arguments}, j.system, j.env}
 	text, _ := j.lookup(inlineSource)
-	j.sources = slices.Insert(j.sources, 1, yamlSources(inlineSource, text)...)
+	inline, err := parseYAML(inlineSource, text)
+	if err != nil {
+		j.unread = append(j.unread, inlineSource+" is not valid JSON")
+	}
+	j.sources = slices.Insert(j.sources, 1, inline...)
 	j.readFiles(l.jar)
 	j.sources = append(j.sources, j.securityDefaults())
 	return j

@@ -100,7 +100,7 @@ func authKeys(c *Config) []Key {
 		{
 			Name: KeyAllowedNetworks,
 			Description: "Public addresses and networks, such as `203.0.113.0/24`, that [protected mode](authentication.md#protected-mode) and DNS " +
-				"serve like private ones. They do not become administrators.",
+				"serve like private ones. They do not become administrators. A value, or `none`, keeps protected mode on with `nacos.core.auth.enabled=false`.",
 		},
 		{
 			Name: keyTrusted, Default: "127.0.0.1,::1",
@@ -238,7 +238,7 @@ func tlsKeys(c *Config) []Key {
 		{
 			Name: keyTLSPlain,
 			Description: "true: accept plaintext gRPC although gRPC has TLS, or HTTP needs client certificates. " +
-				"Unset: accept it only from this machine. false: accept none.",
+				"Unset: accept it only over loopback. false: accept none.",
 		},
 		{Name: keyTLSCert, Description: "PEM file with the gRPC certificate chain."},
 		{Name: keyTLSKey, Description: "PEM file with the unencrypted gRPC private key."},

@@ -33,6 +33,10 @@ func (r *reader) management(a *Access) {
 	if !a.Management {
 		return
 	}
+	if r.p.managedAsNacos3() && !r.p.isOn(r.p.Value(keyAdminAuth)) && !r.p.isOn(r.p.Value(keyConsoleAuth)) {
+		r.warnings = append(r.warnings, "the console and the management APIs need a login, as in Nacos 3, because "+r.p.nacos3Sign()+
+			" are set: to open them, set "+keyAdminAuth+" and "+keyConsoleAuth+" to false, or else set them to true")
+	}
 	a.LegacyAdminAPI = r.p.isOn(r.p.Value(keyLegacyAdminAPI))
 	a.LegacyConsoleAPI = r.p.isOn(r.p.Value(keyLegacyConsoleAPI))
 	if !r.isSet(keyTrusted) { // Nacos 3 trusts no address, and may be behind a local proxy

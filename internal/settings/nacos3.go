@@ -27,7 +27,12 @@ func (p *Properties) nacos3Sign() string {
 	}
 	unmarked := *p // a name that only this function reads still gets its warning
 	unmarked.read = nil
-	isSet := func(key string) bool { return unmarked.Value(key) != "" }
+	return nacos3Setting(unmarked.Value)
+}
+
+// nacos3Setting is like [Properties.nacos3Sign], for the settings that a function returns.
+func nacos3Setting(value func(key string) string) string {
+	isSet := func(key string) bool { return value(key) != "" }
 	if !isSet(keyIdentityHeader) { // such a Nacos does not start without it
 		return ""
 	}
@@ -45,18 +50,26 @@ func (p *Properties) managedAsNacos3() bool {
 	return !decided && p.nacos3Sign() != ""
 }
 
-// checkLoginsDecided records an error if Nacos may have required a login from applications, and no source says whether it did.
+// checkLoginsDecided records an error if Nacos may have required a login, and no source says whether it did.
 func (r *reader) checkLoginsDecided(java *javaSettings) {
 	_, from := java.lookup(keyAuth)
 	decided := r.p.Value(keyAuth) != "" || (from != DefaultSource && java.value(keyAuth) != "")
-	sign := r.p.nacos3Sign()
-	if decided || sign == "" {
-		return
-	}
+	sign, unreadSign := r.p.nacos3Sign(), nacos3Setting(java.value)
 	setting := keyAuth
 	if sign == imageLoginVariables {
 		setting = "NACOS_AUTH_ENABLE"
 	}
-	r.addError(fmt.Errorf("%s are set as for Nacos 3, which from 3.3 on requires a login by default, but %s is unset: "+
-		"set %s to true if your applications log in, and otherwise to false. See docs/authentication.md#settings-of-nacos-3", sign, keyAuth, setting))
+	advice := fmt.Sprintf("set %s to true if your applications log in, and otherwise to false. "+
+		"With false, also set %s=none to go on rejecting public addresses", setting, KeyAllowedNetworks)
+	switch {
+	case decided:
+	case sign != "":
+		r.addError(fmt.Errorf("%s are set as for Nacos 3, which from 3.3 on requires a login by default, but %s is unset: %s. "+
+			"See docs/authentication.md#settings-of-nacos-3", sign, keyAuth, advice))
+	case unreadSign != "":
+		r.addError(fmt.Errorf("%s are set as for Nacos 3, which requires a login by default, in a source that this server does not read: "+
+			"move them to %s", unreadSign, mainFile))
+	case len(java.unread) > 0 && len(java.invalid) == 0:
+		r.addError(fmt.Errorf("a source of settings that Nacos would read may ask for a login, but %s: %s", java.unread[0], advice))
+	}
 }

@@ -20,6 +20,8 @@ func TestSettingsThatMayBeOfNacos3(t *testing.T) {
 		{lines: imageLogins + switchesOff, want: "set NACOS_AUTH_ENABLE"},
 		{lines: identityKeys + keyMainPort + "=8848", want: "set " + keyAuth},
 		{lines: identityKeys + platform33 + server33, want: "set " + keyAuth},
+		{lines: keyMainPort + "=8848", yml: keyIdentityHeader + ": who", want: "move them to"},
+		{yml: keyIdentityHeader + ": who\n" + authPrefix33 + "type: nacos", want: "move them to"},
 
 		{lines: imageLogins + "$NACOS_AUTH_ENABLE=true", want: "login=true management=false admin=true console=true"},
 		{lines: imageLogins + off, want: "login=false management=true admin=true console=true"},

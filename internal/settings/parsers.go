@@ -120,6 +120,17 @@ func networks(text string) (list []netip.Prefix, err error) {
 	return list, nil
 }
 
+func networksOrNone(text string) ([]netip.Prefix, error) {
+	if text == "none" {
+		return nil, nil
+	}
+	list, err := networks(text)
+	if err != nil {
+		return nil, fmt.Errorf("%w, or none", err)
+	}
+	return list, nil
+}
+
 func logLevel(text string) (slog.Level, error) {
 	switch strings.ToLower(text) {
 	case "trace", "debug":

@@ -170,6 +170,9 @@ func (r *reader) grpcTLS(http TLS) TLS {
 		if t.ClientCA == "" && !t.AnyClient {
 			r.problem(keyTLSMutual, "needs trusted CA certificates: set "+keyTLSClientCA)
 		}
+		if !httpIsMutual && !r.p.AuthEnabled() {
+			r.warn(keyTLSMutual, "does not apply to HTTP, which serves the same data without a login: set "+keySSLClientAuth+"=need too")
+		}
 		if t.AllowPlain {
 			r.warn(keyTLSMutual, "does not stop clients without TLS: once all have their certificates, remove "+keyTLSPlain)
 		}

@@ -42,7 +42,7 @@ func TestUnsupportedSettingsAreNamed(t *testing.T) {
 		nacos.console.port=8080
 		nacos.deployment.type=console nacos.core.api.compatibility.admin.enabled=false nacos.server.grpc.port.offset=1 nacos.core.member.meta.site=a`) {
 		name, _, _ := strings.Cut(strings.TrimPrefix(line, "$"), "=")
-		c, err := loadLines(t, dir, line)
+		c, err := loadLines(t, dir, keyAuth+"=false\n"+line)
 		if err != nil {
 			t.Errorf("%s: %v", line, err)
 		} else if len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0], name) || strings.Contains(c.Warnings[0], "hunter2") {

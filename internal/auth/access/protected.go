@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,8 +22,15 @@ type ProtectedMode struct {
 	logLimit logging.Limiter
 }
 
-// ClientHeaders are those in which a proxy names its client.
-var ClientHeaders = []string{"x-forwarded-for", "x-real-ip", "forwarded"}
+// clientHeaders are those in which proxies name their clients.
+var clientHeaders = []string{
+	"X-Forwarded-For", "X-Real-IP", "Forwarded", "X-Original-Forwarded-For", "X-Envoy-External-Address", "X-Client-IP", "True-Client-IP", "CF-Connecting-IP",
+}
+
+// NamesClient reports whether a proxy names its client in a header.
+func NamesClient(header []byte) bool {
+	return slices.ContainsFunc(clientHeaders, func(name string) bool { return len(header) == len(name) && strings.EqualFold(string(header), name) })
+}
 
 // Protected reports whether the server is in protected mode.
 func (c *Control) Protected() bool { return c.cfg.Protected != nil }
@@ -42,7 +50,7 @@ func (c *Control) CheckPeer(peer netip.Addr) error {
 	return err
 }
 
-// CheckForwarded is [Control.CheckPeer] for each client in the value of one of the [ClientHeaders]. It
+// CheckForwarded is [Control.CheckPeer] for each client in the value of a header that [NamesClient]. It
 // need not know which proxies to trust, because a forged header can only lock out its sender.
 func (c *Control) CheckForwarded(value string) error {
 	for item := range strings.FieldsFuncSeq(value, func(r rune) bool { return r == ',' || r == ';' || r == ' ' || r == '\t' }) {
