@@ -3560,6 +3560,7 @@ paths:
                       serviceCount: {type: integer, description: Services with an unhealthy instance or no available one.}
                       withoutHealthyCount: {type: integer, description: Services with instances but no available one.}
                       unhealthyInstanceCount: {type: integer}
+                      uncheckedInstanceCount: {type: integer, description: Instances whose health is not checked. Absent if there are none.}
                       services:
                         type: array
                         description: The worst 20 of them.
@@ -9130,7 +9131,7 @@ components:
         since: {type: integer, description: Unix ms. Absent if unknown.}
         checkedAt: {type: integer, description: Unix ms of the latest failed health check.}
         checkOutput: {type: string}
-        reason: {type: string, description: Why a persistent instance is not checked., enum: [type-none, switched-off, server-host, forbidden-address]}
+        reason: {type: string, description: Why the instance is not checked., enum: [type-none, switched-off, server-host, forbidden-address]}
       required: [ip, port, clusterName, ephemeral]
       additionalProperties: false
     HostInstance:
@@ -9169,6 +9170,7 @@ components:
         overridden: {type: boolean, description: It has an override.}
         drained: {type: boolean, description: Its override keeps it offline.}
         keptUntil: {type: integer, description: The Unix time in ms until which its drain outlives it.}
+        unchecked: {type: boolean, description: Its health is not checked.}
       required: [namespace, group, serviceName, port, healthy, enabled]
       additionalProperties: false
     InstanceWithOverride:
@@ -9207,6 +9209,7 @@ components:
         offlineInstanceCount: {type: integer}
         availableInstanceCount: {type: integer, description: 'Healthy, online and with a weight above 0.'}
         protected: {type: boolean, description: The protect threshold is reached.}
+        uncheckedInstanceCount: {type: integer, description: Instances whose health is not checked. Absent if there are none.}
         outage: {$ref: '#/components/schemas/Outage'}
       required: [namespaceId, groupName, name, ipCount, healthyInstanceCount, offlineInstanceCount, availableInstanceCount, protected]
       additionalProperties: false
