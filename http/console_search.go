@@ -99,11 +99,12 @@ func (r *request) searchMCPServers(text string, servers *ranking) error {
 }
 
 func (r *request) searchRegistry(text string, services, instances *ranking) {
+	namesGroup := strings.Contains(text, "@@") // logs and clients write GROUP@@name
 	match := func(v *naming.View) {
 		if !r.canRead(v.Key) {
 			return
 		}
-		if containsLower(v.Key.Name, text) {
+		if containsLower(v.Key.Name, text) || namesGroup && containsLower(v.Key.Grouped(), text) {
 			services.add(adminapi.SearchResult{Kind: "service", Namespace: v.Key.Namespace, Group: v.Key.Group, Name: v.Key.Name})
 		}
 		for _, in := range v.Instances {

@@ -28,6 +28,7 @@ func TestSearch(t *testing.T) {
 		"1]:80":                           "public/b-cart[::1]:80 false",
 		"cart&limit=1&namespaceId=public": "public/a-cart true",
 		"cart&namespaceId=dev":            "dev/CART.yaml false",
+		"DEFAULT_GROUP@@a-cart":           "public/a-cart false",
 		"c*t":                             "false",
 	} {
 		var resp struct {
