@@ -132,6 +132,7 @@ func (r *request) showClient() error {
 			Overridden bool  `json:"overridden,omitempty"`
 			Drained    bool  `json:"drained,omitempty"`
 			KeptUntil  int64 `json:"keptUntil,omitempty"`
+			Unchecked  bool  `json:"unchecked,omitempty"`
 		}
 		config struct {
 			Tenant string `json:"tenant"`
@@ -153,7 +154,7 @@ func (r *request) showClient() error {
 				continue
 			}
 			drained := !p.Enabled && (v.DataModel == naming.V1 || v.OverrideAt(p.Addr()).Offline())
-			in := instance{serviceRefOf(v.Key), p.Port, p.Healthy, p.Enabled, p.Registered != nil, drained, 0}
+			in := instance{serviceRefOf(v.Key), p.Port, p.Healthy, p.Enabled, p.Registered != nil, drained, 0, r.s.isUnchecked(v, p)}
 			if drained {
 				in.KeptUntil = v.KeptUntil(p.Addr(), time.Now())
 			}

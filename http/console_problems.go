@@ -32,6 +32,7 @@ type problems struct {
 	Nodes     []outage.Condition `json:"nodeConditions"`
 	Missing   []string           `json:"missingNodes"`
 	Offline   offlineHosts       `json:"offlineHosts"`
+	Unchecked int                `json:"uncheckedInstanceCount,omitempty"`
 }
 
 type waitingRollouts struct {
@@ -74,6 +75,11 @@ func (r *request) showProblems() error {
 		}
 		if len(out.Worst) < maxUnhealthyListed {
 			out.Worst = append(out.Worst, r.serviceHealthResponseOf(c, lost))
+		}
+	}
+	for key, n := range r.s.unchecked.get(uncheckedTTL, r.s.uncheckedByService) {
+		if r.canRead(key) {
+			out.Unchecked += n
 		}
 	}
 	return r.result(out)

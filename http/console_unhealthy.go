@@ -54,6 +54,7 @@ type serviceHealthResponse struct {
 	Offline   int    `json:"offlineInstanceCount"`
 	Available int    `json:"availableInstanceCount"`
 	Protected bool   `json:"protected"` // clients get the unhealthy instances as healthy
+	Unchecked int    `json:"uncheckedInstanceCount,omitempty"`
 
 	Outage *outageResponse `json:"outage,omitempty"`
 }
@@ -61,11 +62,59 @@ type serviceHealthResponse struct {
 func (r *request) serviceHealthResponseOf(c serviceHealth, lost outages) serviceHealthResponse {
 	v := r.s.cfg.Reader.View(c.key)
 	protected := v != nil && v.Select(nil, true).Protected
-	out := serviceHealthResponse{c.key.Namespace, c.key.Group, c.key.Name, c.instances, c.healthy, c.offline, c.available, protected, nil}
+	out := serviceHealthResponse{c.key.Namespace, c.key.Group, c.key.Name, c.instances, c.healthy, c.offline, c.available, protected, r.s.countUnchecked(v), nil}
 	if o := lost[c.key]; o != nil && c.available == 0 {
 		out.Outage = r.outageResponseOf(o)
 	}
 	return out
+}
+
+// skipReason returns why nothing would notice that an instance has died, or "". output is that of its
+// latest failed check.
+func skipReason(switches *naming.Switches, v *naming.View, in *naming.Instance, output string) string {
+	if !in.Ephemeral {
+		return healthcheck.SkipReason(switches, v, in, output)
+	}
+	if livesByHeartbeats := in.Client == nil; livesByHeartbeats && !switches.HealthCheckEnabled {
+		return "switched-off"
+	}
+	return ""
+}
+
+// isUnchecked reports whether an instance has a [skipReason], as far as that is known without its owner.
+func (s *Server) isUnchecked(v *naming.View, in *naming.Instance) bool {
+	output := ""
+	if !in.Ephemeral {
+		output = healthcheck.RefusalOf(in.IP, s.cfg.ChecksThisHost)
+	}
+	return skipReason(s.cfg.Settings.Switches(), v, in, output) != ""
+}
+
+// countUnchecked counts the instances that are not checked. v may be nil.
+func (s *Server) countUnchecked(v *naming.View) (n int) {
+	if v == nil {
+		return 0
+	}
+	for _, in := range v.Registered() {
+		if s.isUnchecked(v, in) {
+			n++
+		}
+	}
+	return n
+}
+
+// uncheckedTTL is longer than [unhealthyTTL], because counting visits every instance.
+const uncheckedTTL = 5 * time.Second
+
+// uncheckedByService counts the instances that are not checked, for each service that has any.
+func (s *Server) uncheckedByService() map[naming.Key]int {
+	counts := map[naming.Key]int{}
+	for v := range s.views(s.cfg.Reader.Services("")) {
+		if n := s.countUnchecked(v); n > 0 {
+			counts[v.Key] = n
+		}
+	}
+	return counts
 }
 
 func worstFirst(a, b serviceHealth) int {
@@ -194,7 +243,7 @@ type instanceHealthResponse struct {
 }
 
 // showServiceHealth reports the health of a service, why its instances are unhealthy, and which
-// persistent instances are not checked.
+// instances are not checked.
 func (r *request) showServiceHealth() error {
 	key := r.springKey()
 	if r.err != nil {
@@ -216,9 +265,7 @@ func (r *request) showServiceHealth() error {
 	for _, in := range v.Registered() {
 		x := instanceHealthResponse{IP: in.IP, Port: in.Port, Cluster: in.Cluster, Ephemeral: in.Ephemeral}
 		check, failed := checks[in.Addr()]
-		if !in.Ephemeral {
-			x.SkipReason = healthcheck.SkipReason(switches, v, in, check.Output)
-		}
+		x.SkipReason = skipReason(switches, v, in, check.Output)
 		if x.SkipReason != "" {
 			unchecked = append(unchecked, x)
 		}
@@ -231,9 +278,11 @@ func (r *request) showServiceHealth() error {
 		}
 		unhealthy = append(unhealthy, x)
 	}
+	summary := r.serviceHealthResponseOf(healthOf(v, lost), lost)
+	summary.Unchecked = len(unchecked) // the owner has resolved the host names
 	return r.result(struct {
 		serviceHealthResponse
 		Unhealthy []instanceHealthResponse `json:"unhealthyInstances"`
 		Unchecked []instanceHealthResponse `json:"uncheckedInstances"`
-	}{r.serviceHealthResponseOf(healthOf(v, lost), lost), unhealthy, unchecked})
+	}{summary, unhealthy, unchecked})
 }

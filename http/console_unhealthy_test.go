@@ -48,6 +48,22 @@ func TestUnhealthyServices(t *testing.T) {
 	}
 }
 
+// Each list that calls an instance healthy also says if nothing checks it.
+func TestUncheckedInstancesAreCounted(t *testing.T) {
+	r := start(t)
+	r.send("POST", inst+"?serviceName=s&ip=127.0.0.5&port=80&ephemeral=false", "")
+	r.send("POST", inst+"?serviceName=s&ip=127.0.0.6&port=80&ephemeral=true", "")
+	r.rows([]endpointCase{
+		{"GET", "/v1/console/troubles", "", 200, `…"uncheckedInstanceCount":1`},
+		{"GET", "/v1/ns/catalog/health/services", "", 200, `…"uncheckedInstanceCount":1`},
+		{"GET", "/v1/console/client?ip=127.0.0.5", "", 200, `…"enabled":true,"unchecked":true}`},
+		{"GET", "/v1/console/client?ip=127.0.0.6", "", 200, `…"enabled":true}`},
+		{"PUT", "/v1/ns/operator/switches?entry=check&value=false", "", 200, "ok"},
+		{"GET", "/v1/ns/catalog/health/services", "", 200, `…"uncheckedInstanceCount":2`},
+		{"GET", "/v1/ns/catalog/health/service?serviceName=s", "", 200, `…"ephemeral":true,"reason":"switched-off"`},
+	})
+}
+
 // Clients send nothing to an instance that is offline or has no weight, however healthy it is.
 func TestUnavailableService(t *testing.T) {
 	r := handlerRig(t)

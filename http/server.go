@@ -35,6 +35,7 @@ type Server struct {
 	ownedCounts  cached[ownedCounts]
 	clientCounts cached[clientCounts]
 	unhealthy    cached[[]serviceHealth]
+	unchecked    cached[map[naming.Key]int]
 	offline      cached[[]offlineInstance]
 	hosted       cached[map[string][]naming.Key]
 	metadata     metadataCache

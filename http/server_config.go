@@ -87,6 +87,8 @@ type Config struct {
 
 	// FailedChecks returns the latest health checks of a service that did not pass.
 	FailedChecks func(context.Context, naming.Key) []naming.CheckResult
+	// ChecksThisHost is whether instances at loopback addresses are checked.
+	ChecksThisHost bool
 	// Silence returns the time since the last heartbeat of an instance that has sent them regularly, or 0.
 	Silence func(context.Context, naming.Key, naming.Addr) time.Duration
 	// EachUDPSubscription visits this node's subscriptions of 1.x clients.

@@ -159,6 +159,8 @@ func (n *Node) httpConfig(changes backend.Changes) http.Config {
 			Connections: n.cfg.HTTPMaxConns, ConnectionsByIP: n.cfg.HTTPMaxPerIP, Explicit: n.cfg.HTTPMaxSet,
 		},
 
+		ChecksThisHost: n.cfg.CheckThisHost,
+
 		Registry:      n.adopter.HTTP(n.takeover.HTTP(n.bridge.Registry())),
 		Reader:        n.views,
 		Partition:     n.views.Partition,
