@@ -195,7 +195,7 @@ func (p *page) click(text string) {
 	p.t.Helper()
 	p.waitUntil("there is "+text+" to click on", `(() => {
 		const all = [...(document.querySelector('dialog') ?? document).querySelectorAll('a, button')]
-		const found = all.find(e => e.innerText.trim() === `+quoted(text)+` && !e.disabled)
+		const found = all.find(e => e.innerText.trim() === `+quoted(text)+` && !e.disabled && e.ariaDisabled !== 'true')
 		found?.click()
 		return found
 	})()`)

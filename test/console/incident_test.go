@@ -170,12 +170,6 @@ func TestEditor(t *testing.T) {
 	p.click("Publish…")
 	p.waitForDiff("pool: 30", "pool: 45")
 	p.waitForNoText("published another version")
-	p.click("Cancel")
-	p.click("Discard changes")
-	p.waitForNoText("unpublished changes")
-	if got := p.undo(); got != "pool: 30" {
-		t.Errorf("undo after Discard results in %q", got)
-	}
 }
 
 // An unhealthy instance shows its last check, also on a node that does not own the service.

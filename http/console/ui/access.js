@@ -50,4 +50,6 @@ export const namedNamespaces = () => access.permissions.map(p => p.resource.spli
 export const mayCreate = (kind, ns) => writable().some(r => covers(r, kind) && matches(r.split(':')[0], ns || 'public'))
 const mayWrite = (kind, ns, group, name) => writable().some(r => matches(r, `${ns || 'public'}:${group || 'DEFAULT_GROUP'}:${kind}/${name}`))
 export const mayWriteConfig = key => mayWrite('config', key.tenant, key.group, key.dataId)
+// The server imports and clones only for a user who may write all configs of the namespace.
+export const mayImport = ns => mayWrite('config', ns, '*', '*')
 export const mayWriteService = key => mayWrite('naming', key.namespaceId, key.groupName, key.serviceName)

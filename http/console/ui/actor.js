@@ -5,14 +5,20 @@ import { get } from './api.js'
 import { translateMessage } from './server-texts.js'
 import { commonColumns, code, ago, actorLink } from './actors.js'
 import { address as addressOf } from './instances.js'
+import { getHealth, Healthy } from './service-health.js'
 import { sortedByAddress } from './addresses.js'
 
 export const title = ({ name }) => (name === 'cluster' ? t('Upgrade coordinator') : (name ?? t('Actors')))
 export const parentPage = 'actors'
 export const adminOnly = true
 
-export const load = async ({ name }, signal) =>
-  (await get('v1/core/ops/actors/detail', { identity: name }, signal)).data
+export async function load({ name }, signal) {
+  const { data: actor } = await get('v1/core/ops/actors/detail', { identity: name }, signal)
+  if (!actor.mode) return actor
+  const [namespaceId, groupName, serviceName] = name.split('@@')
+  const health = await getHealth({ namespaceId, groupName, serviceName }, signal).catch(error => error.notFound ? null : Promise.reject(error))
+  return { ...actor, unchecked: new Set(health?.uncheckedInstances.map(i => `${addressOf(i)} ${i.clusterName}`)) }
+}
 
 export const view = a => html`
   <${Properties} list=${[['PID', code(a.pid)], ...commonColumns().map(f => [f.head, f.cell(a)])]} />
@@ -54,13 +60,14 @@ const Service = a => html`
       name=${t('Data model {name}', { name })}
       serving=${a.mode === model}
       state=${a[model]}
+      unchecked=${a.unchecked}
       count=${a[`${model}Instances`]}
     />
   `)}
 `
 
 // Model shows one of a service's two data models.
-const Model = ({ name, serving, state, count }) => html`
+const Model = ({ name, serving, state, unchecked, count }) => html`
   <h2>${name} ${serving && html`<${Badge} kind="ok">${t('serving')}<//>`}</h2>
   ${state === null ? html`
     <p class="muted">${t('The service does not exist in this data model.')}</p>
@@ -77,7 +84,9 @@ const Model = ({ name, serving, state, count }) => html`
             head: t('Health'),
             cell: i => html`
               <span>
-                <${Badge} kind=${i.healthy ? 'ok' : 'bad'}>${i.healthy ? t('healthy') : t('unhealthy')}<//>
+                ${i.healthy
+                  ? html`<${Healthy} unchecked=${unchecked.has(`${addressOf(i)} ${i.cluster}`)} />`
+                  : html`<${Badge} kind="bad">${t('unhealthy')}<//>`}
                 ${!i.enabled && html`<${Badge}>${t('offline')}<//>`}
               </span>
             `,

@@ -3,22 +3,22 @@ import { html, Badge } from './ui.js'
 import { link } from './router.js'
 import { t, number, time } from './i18n.js'
 import { get } from './api.js'
-import { getAsAdmin } from './access.js'
+import { getAsAdmin, isAdmin } from './access.js'
 import { namespaceId, namespaceLabel } from './namespace.js'
 import { translateMessage } from './server-texts.js'
 import { Outage } from './outage.js'
-import { getStatusOverride, overrideWarning } from './switches.js'
+import { getSwitches, overrideWarning, switchWarnings } from './switches.js'
 import { upgradeAlerts } from './upgrade.js'
 
 // loadAlerts fetches the data for Alerts.
 export async function loadAlerts(signal) {
-  const [summary, { data: nodes }, rejections, statusOverride] = await Promise.all([
+  const [summary, { data: nodes }, rejections, switches] = await Promise.all([
     get('v1/console/troubles', {}, signal),
     get('v1/core/cluster/nodes', {}, signal),
     getAsAdmin('v1/auth/refusals', signal, { data: [] }),
-    getStatusOverride(signal),
+    getSwitches(signal),
   ])
-  return { ...summary.data, nodes, rejections: rejections.data, statusOverride }
+  return { ...summary.data, nodes, rejections: rejections.data, switches, statusOverride: switches.overriddenServerStatus }
 }
 
 const maxNamed = 5 // items named per kind of alert
@@ -112,6 +112,7 @@ export function alertsOf({
   pausedRollouts,
   proposals,
   offlineHosts,
+  switches,
   statusOverride,
   upgrade,
 }) {
@@ -146,6 +147,7 @@ export function alertsOf({
       to: link('nodes'),
     })),
     ...conditionAlerts(nodeConditions),
+    ...switchWarnings(switches).map(text => ({ kind: 'warn', text, to: isAdmin() && link('switches') })),
     ...upgradeAlerts(upgrade),
     ...certificateAlerts(nodeConditions),
     ...waiting(pausedRollouts, t('Paused rollouts: {n}', { n: number(pausedRollouts.count) })),
@@ -203,6 +205,10 @@ const Outages = ({ outages, outageCount, outagesByNamespace }) => html`
     .slice(0, maxNamed)
     .map(s => html`<${Outage} key=${`${s.namespaceId} ${s.groupName} ${s.name}`} of=${s} />`)}`
 
+const allClear = unchecked => unchecked > 0
+  ? t('All nodes are up, and no instance is known to be unhealthy. Instances that are not checked: {n}', { n: number(unchecked) })
+  : t('All nodes are up and all instances are healthy.')
+
 export function Alerts({ of }) {
   const list = alertsOf(of)
   return html`<section class="alerts" aria-labelledby="alerts"><h2 id="alerts">${t('Alerts')}</h2>
@@ -216,7 +222,7 @@ export function Alerts({ of }) {
           )}</ul>`
         : !of.outageCount &&
           html`<p class="all-clear">
-            <${Badge} kind="ok">${t('OK')}<//> ${t('All nodes are up and all instances are healthy.')}</p>`
+            <${Badge} kind="ok">${t('OK')}<//> ${allClear(of.uncheckedInstanceCount)}</p>`
     }
     ${
       of.missingNodes.length > 0 &&

@@ -1,4 +1,5 @@
 // The HTTP API client and the login session.
+import { asPartOfAction } from './actions.js'
 import { t } from './i18n.js'
 import { refresh } from './router.js'
 import { translateMessage } from './server-texts.js'
@@ -13,11 +14,12 @@ export class UserError extends Error {
 
 export const staleError = () => Object.assign(new UserError(t('Someone else changed this configuration in the meantime. Cancel, review it and try again.')), { stale: true })
 
+const withDoubt = message => `${message} ${t('The request may or may not have been executed. Check the result before you try again.')}`
+
 // notResponding returns the error for a request without a response. A write may have arrived all the same.
-export function notResponding(method = 'GET') {
-  const advice = t('This node is not responding. Check that it is running and reachable.')
-  const doubt = t('The request may or may not have been executed. Check the result before you try again.')
-  return Object.assign(new UserError(method === 'GET' ? advice : `${advice} ${doubt}`), { noResponse: true })
+export function notResponding(writes = false) {
+  const message = t('This node did not respond. Check that it is running and reachable.')
+  return Object.assign(new UserError(writes ? withDoubt(message) : message), { noResponse: true, inDoubt: writes })
 }
 
 export const sessionEndedError = () => new UserError(t('Your session has expired. Log in again.'))
@@ -48,7 +50,7 @@ export function startSession(s, sso) {
   localStorage.setItem(sessionKey, JSON.stringify({ token: s.accessToken, user: s.username, admin: s.globalAdmin, until, sso, idTokenHint: s.idTokenHint }))
 }
 
-export const logIn = async (username, password) => startSession(await send('POST', loginPath, { username, password }))
+export const logIn = async (username, password) => startSession(await ask(loginPath, { username, password }))
 
 export const logOut = () => localStorage.removeItem(sessionKey)
 
@@ -60,7 +62,10 @@ export function endSession(token) {
   refresh()
 }
 
-export const get = (path, params, signal) => send('GET', path, params, signal)
+export const get = (path, params, signal) => send('GET', path, params, { signal })
+
+// ask is a POST that changes nothing.
+export const ask = (path, params, signal) => send('POST', path, params, { signal, writes: false })
 
 // mapConcurrently calls run on every item, four at a time, and returns the results. When all calls have
 // finished, it throws the first error, if any.
@@ -82,12 +87,52 @@ export const nullIfUnavailable = response => response.catch(error => {
   return null
 })
 
+// A request fails after this many milliseconds without a sign of the server.
+export const timeout = 30_000
+// The server reads all configs of an export, an import or a clone before it responds.
+export const bulkTimeout = 300_000
+// Browsers do not report the progress of an upload, so it may take as long as the server allows: 5 s per 64 KiB.
+const uploadTime = bytes => Math.floor(bytes / (64 << 10)) * 5000
+
+const sizeOf = (body = '') => new Blob(body instanceof FormData ? [...body.values()] : [body]).size
+
+// exchange returns a response and its body, as a Blob. A download may take any time while data keeps arriving.
+async function exchange(path, init, signal, patience) {
+  const silence = new AbortController()
+  let timer
+  const expectWithin = ms => {
+    clearTimeout(timer)
+    timer = setTimeout(() => silence.abort(), ms)
+  }
+  try {
+    expectWithin(patience + uploadTime(sizeOf(init.body)))
+    const response = await fetch(path, { ...init, signal: AbortSignal.any([silence.signal, signal].filter(Boolean)) })
+    const reader = response.body?.getReader(), chunks = []
+    while (reader) {
+      expectWithin(timeout)
+      const { done, value } = await reader.read()
+      if (done) break
+      chunks.push(value)
+    }
+    return { response, body: new Blob(chunks, { type: response.headers.get('Content-Type') ?? '' }) }
+  } finally {
+    clearTimeout(timer)
+  }
+}
+
 // send makes a request and returns the response body: parsed JSON, a Blob for a file, or else text.
 // Null and undefined parameters are omitted. An array is sent as JSON, and FormData unchanged.
-export async function send(method, path, params = {}, signal, headers = {}) {
+// The options are {signal, headers, patience, writes}. Without a signal, the request is canceled with the user's
+// action. patience replaces the timeout until the response begins. writes is needed if the method misleads.
+export function send(method, path, params = {}, { signal, writes = method !== 'GET', ...more } = {}) {
+  const run = signal => request(method, path, params, { ...more, signal, writes })
+  return signal ? run(signal) : asPartOfAction(run, writes)
+}
+
+async function request(method, path, params, { signal, headers, patience = timeout, writes }) {
   // Nactor-Page identifies the console to the server, even behind a proxy. Cross-site pages cannot set
   // it.
-  const options = { method, signal, headers: { 'Nactor-Page': 'console', ...headers }, redirect: 'error' }
+  const options = { method, headers: { 'Nactor-Page': 'console', ...headers }, redirect: 'error' }
   const token = session()?.token
   if (token) options.headers.Authorization = `Bearer ${token}`
   if (Array.isArray(params)) {
@@ -100,15 +145,13 @@ export async function send(method, path, params = {}, signal, headers = {}) {
     if (method === 'GET') path += `?${form}`
     else options.body = form
   }
-  let response, text
-  try {
-    response = await fetch(path, options)
-    if (response.ok && response.headers.get('Content-Type')?.startsWith('application/octet-stream')) return await response.blob()
-    text = await response.text()
-  } catch (error) {
-    if (error.name === 'AbortError') throw error
-    throw notResponding(method)
-  }
+  const { response, body } = await exchange(path, options, signal, patience).catch(() => {
+    throw signal?.aborted ? signal.reason : notResponding(writes)
+  })
+  if (response.ok && body.type.startsWith('application/octet-stream')) return body
+  const text = await body.text()
+  signal?.throwIfAborted()
+  if ([502, 504].includes(response.status)) throw notResponding(writes) // as a proxy reports it
   const json = response.headers.get('Content-Type')?.startsWith('application/json') && text ? JSON.parse(text) : null
   // Nacos's API reports many failures with status 200: as false, as "Fail", or with a code in the body.
   if (response.ok && (['false', 'Fail'].includes(text) || json?.data === false)) {

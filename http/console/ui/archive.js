@@ -1,14 +1,15 @@
 // Config export and import, as ZIP archives that are compatible with Nacos.
 import { openDialog } from './form.js'
 import { t } from './i18n.js'
-import { get, send } from './api.js'
+import { send, bulkTimeout } from './api.js'
 import { reviewImport } from './import-review.js'
 
 const path = 'v1/cs/configs'
 
 // exportConfigs downloads the configs that match a search, or those with the given IDs.
 export async function exportConfigs(ns, search, ids = '') {
-  const file = URL.createObjectURL(await get(path, { exportV2: true, tenant: ns, ...search, ids }))
+  const options = { patience: bulkTimeout, signal: new AbortController().signal } // a download goes on if the user leaves the page
+  const file = URL.createObjectURL(await send('GET', path, { exportV2: true, tenant: ns, ...search, ids }, options))
   Object.assign(document.createElement('a'), {
     href: file,
     download: `configurations-${ns || 'public'}.zip`,
@@ -30,9 +31,9 @@ function review(ns, file) {
   const request = async (params, fingerprints) => {
     const form = new FormData()
     form.set('file', file)
-    if (fingerprints?.every(Boolean)) form.set('fingerprints', fingerprints.join())
+    if (fingerprints) form.set('fingerprints', fingerprints.join())
     const query = new URLSearchParams({ import: true, namespace: ns, ...params })
-    return (await send('POST', `${path}?${query}`, form)).data
+    return (await send('POST', `${path}?${query}`, form, { patience: bulkTimeout, writes: !params.preview })).data
   }
   const withContent = item => (item.content ? { ...item, loadContent: () => item.content } : item)
   return reviewImport({

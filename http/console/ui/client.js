@@ -8,6 +8,7 @@ import { RecentEvents } from './events.js'
 import { Incomplete } from './clients.js'
 import { ActionButton } from './form.js'
 import { mayWriteService } from './access.js'
+import { Healthy, NotChecked } from './service-health.js'
 import { keptUntil } from './override.js'
 import { reviewHost, drain, undrain, reset } from './drain.js'
 
@@ -41,8 +42,9 @@ const isOffline = i => !i.enabled
 
 const status = i => html`<span>
   ${isOffline(i) && html`<${Badge} kind="warn">${t('offline')}<//>`}
-  ${i.healthy && !isOffline(i) && html`<${Badge} kind="ok">${t('healthy')}<//>`}
+  ${i.healthy && !isOffline(i) && html`<${Healthy} unchecked=${i.unchecked} />`}
   ${!i.healthy && !i.absent && html`<${Badge} kind="bad">${t('unhealthy')}<//>`}
+  ${i.unchecked && html`<${NotChecked} />`}
   ${i.absent && html`<${Badge}>${t('not running')}<//>`}
   ${i.overridden && html`<${Badge}>${t('overridden')}<//>`}
   ${i.keptUntil && html`<br /><small>${keptUntil(i)}</small>`}</span>`

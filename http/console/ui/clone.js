@@ -2,19 +2,19 @@
 import { html, Table } from './ui.js'
 import { openDialog } from './form.js'
 import { t } from './i18n.js'
-import { send, UserError } from './api.js'
-import { mayCreate } from './access.js'
+import { send, bulkTimeout, UserError } from './api.js'
+import { mayImport } from './access.js'
 import { namespaces, namespaceId, namespaceLabel, namespaceOptions } from './namespace.js'
 import { path, getConfig } from './publish.js'
 import { reviewImport, nameOf } from './import-review.js'
 
 // request sends a list of copies in parts that the server accepts, and adds up the counts and lists in the responses.
 async function request(query, list) {
-  const sum = {}
+  const sum = {}, options = { patience: bulkTimeout, writes: !query.preview }
   for (let from = 0, size = 1000; from < list.length;) {
     const part = list.slice(from, from + size).map(c => ({ cfgId: c.source.id, dataId: c.dataId, group: c.group, fingerprint: c.fingerprint }))
     try {
-      const { data } = await send('POST', `${path}?${new URLSearchParams({ clone: true, ...query })}`, part)
+      const { data } = await send('POST', `${path}?${new URLSearchParams({ clone: true, ...query })}`, part, options)
       for (const [name, value] of Object.entries(data)) {
         sum[name] = Array.isArray(value) ? [...(sum[name] ?? []), ...value] : (sum[name] ?? 0) + value
       }
@@ -71,19 +71,19 @@ function checkNames(copies, sameNamespace) {
   }
 }
 
+export const cloneTargets = () => namespaces().filter(n => mayImport(n.namespace))
+
 // clone prompts for the namespace and the names of the copies, previews them, and then writes them.
 export function clone(sources, ns, done) {
   const from = namespaceId(ns)
   const title = t('Clone configurations')
-  const targets = namespaces().filter(n => mayCreate('config', n.namespace))
-  if (targets.length === 0) return openDialog({ title, text: t('There is no namespace that you may write to.') })
   const names = html`<${Names} sources=${sources} />`
   openDialog({
     title,
     ns: from,
     wide: true,
     action: t('Preview'),
-    fields: [{ name: 'to', label: t('Target namespace'), options: namespaceOptions(targets), value: from }],
+    fields: [{ name: 'to', label: t('Target namespace'), options: namespaceOptions(cloneTargets()), value: from }],
     summary: () => names,
     run: values => {
       const copies = sources.map(source => ({

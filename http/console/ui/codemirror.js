@@ -2,6 +2,7 @@
 // uses constructed style sheets; the Content-Security-Policy would block its <style> element.
 import * as cm from './vendor/codemirror.js'
 import { t } from './i18n.js'
+import { endingsOf } from './line-endings.js'
 import { indexOfMatch } from './content-search.js'
 
 const { EditorState, EditorView, tags } = cm
@@ -51,14 +52,26 @@ const common = label => [
   EditorState.phrases.of(phrases), EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' }),
 ]
 
+// editedText returns the text after an update. Lines keep their endings, and new lines end as the first line does.
+function editedText(text, { changes, startState: { doc: before }, state: { doc: after } }) {
+  const old = endingsOf(text), parts = []
+  let kept = 0
+  changes.iterChanges((from, to, _from, _to, inserted) => {
+    parts.push(old.slice(kept, before.lineAt(from).number - 1), Array(inserted.lines - 1).fill(old[0] ?? '\n'))
+    kept = before.lineAt(to).number - 1
+  })
+  const endings = [...parts, old.slice(kept)].flat()
+  return after.toJSON().map((line, i) => line + (endings[i] ?? '')).join('')
+}
+
 // createEditor returns an editor. Its update method takes the props of Editor.
 export function createEditor(root, { label }) {
   const mode = new cm.Compartment(), undo = new cm.Compartment()
-  let props = {}, text = '', lineEnding = '\n', updating = false
+  let props = {}, text = '', updating = false
   const view = new EditorView({ root, parent: root, extensions: [
     common(label), mode.of([]), undo.of(cm.history()), cm.foldGutter(), cm.lintGutter(), cm.highlightActiveLineGutter(), cm.indentOnInput(), cm.bracketMatching(), cm.search({ top: true }),
-    cm.keymap.of([...cm.defaultKeymap, ...cm.searchKeymap, ...cm.historyKeymap, ...cm.foldKeymap, cm.indentWithTab]),
-    EditorView.updateListener.of(({ docChanged, state }) => docChanged && !updating && props.change(text = state.doc.sliceString(0, undefined, lineEnding))),
+    cm.keymap.of([...cm.defaultKeymap, ...cm.searchKeymap, ...cm.historyKeymap, { key: 'Mod-z', run: () => props.undo?.() }, ...cm.foldKeymap, cm.indentWithTab]),
+    EditorView.updateListener.of(update => update.docChanged && !updating && props.change(text = editedText(text, update))),
   ] })
   const lineAt = number => view.state.doc.line(Math.min(number, view.state.doc.lines))
   return {
@@ -67,7 +80,6 @@ export function createEditor(root, { label }) {
       props = next
       if (next.value !== text) {
         text = next.value
-        lineEnding = text.includes('\r\n') && !/(^|[^\r])\n/.test(text) ? '\r\n' : '\n'
         updating = true
         // The edits of the previous text do not apply to this one, so the undo history starts anew.
         view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text }, effects: undo.reconfigure([]) })
@@ -81,6 +93,11 @@ export function createEditor(root, { label }) {
         const line = next.error?.line && lineAt(next.error.line)
         view.dispatch(cm.setDiagnostics(view.state, line ? [{ from: line.from, to: line.to, severity: 'error', message: next.error.message }] : []))
       }
+    },
+    // replace changes the whole text as an edit, which the user can undo.
+    replace(insert) {
+      view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert }, userEvent: 'input.replace' })
+      view.focus()
     },
     goTo(number) {
       const { from, to } = lineAt(number)

@@ -7,6 +7,7 @@ import { send } from './api.js'
 import { mayWriteConfig } from './access.js'
 import { path, getConfig, getReleases, getListeners, ifUnchanged, reviewDelete } from './publish.js'
 import { unlessChanged } from './conflict.js'
+import { tagList } from './details.js'
 import { Namespace } from './namespace.js'
 import { Draft } from './draft.js'
 import { formats, formatOf } from './editor.js'
@@ -149,14 +150,11 @@ function editDetails(key, current, releases) {
         current = latest ?? current
         return details(latest, await getReleases(key))
       },
-      values =>
-        send(
-          'POST',
-          path,
-          { ...key, content: current.content, encryptedDataKey: current.encryptedDataKey, ...values },
-          undefined,
-          ifUnchanged(current),
-        ),
+      values => {
+        const { content, encryptedDataKey } = current
+        const params = { ...key, content, encryptedDataKey, ...values, config_tags: tagList(values.config_tags) }
+        return send('POST', path, params, { headers: ifUnchanged(current) })
+      },
     ),
   })
 }

@@ -5,13 +5,14 @@ import { link } from './router.js'
 import { openDialog, ActionButton } from './form.js'
 import { Selection } from './selection.js'
 import { t, time, number } from './i18n.js'
-import { get } from './api.js'
-import { mayCreate, mayWriteConfig } from './access.js'
+import { get, UserError } from './api.js'
+import { mayCreate, mayImport, mayWriteConfig } from './access.js'
 import { path, getConfig, reviewDelete } from './publish.js'
 import { exportConfigs, importConfigs } from './archive.js'
 import { author } from './history.js'
 import { namespaceLabel, findElsewhere, Elsewhere } from './namespace.js'
-import { clone } from './clone.js'
+import { clone, cloneTargets } from './clone.js'
+import { tagList } from './details.js'
 
 const size = 20
 
@@ -24,7 +25,7 @@ const contains = text => text ? `*${text}*` : ''
 
 function searchParams(query) {
   const { q, group, tag = '', app = '', text } = trimmed(query)
-  return { dataId: contains(q), group: contains(group), config_tags: tag, appName: app, config_detail: contains(text) }
+  return { dataId: contains(q), group: contains(group), config_tags: tagList(tag), appName: app, config_detail: contains(text) }
 }
 
 const search = (query, params, signal) => get(path, {
@@ -44,7 +45,8 @@ export function view({ totalCount, pageItems, order, elsewhere, grayOnly }, quer
   const ns = query.ns ?? ''
   const add = html`<span class="actions"><a href=${link('deleted', { group: query.group })}>${t('Deleted configurations')}</a>
     ${totalCount > 0 && html`<${ActionButton} run=${() => exportConfigs(ns, searchParams(query))}>${t('Export')}<//>`}
-    ${mayCreate('config', ns) && html`<button onClick=${() => importConfigs(ns)}>${t('Import…')}</button><button onClick=${() => create(ns)}>${t('Create configuration')}</button>`}</span>`
+    ${mayImport(ns) && html`<button onClick=${() => importConfigs(ns)}>${t('Import…')}</button>`}
+    ${mayCreate('config', ns) && html`<button onClick=${() => create(ns)}>${t('Create configuration')}</button>`}</span>`
   const keyOf = c => ({ dataId: c.dataId, group: c.group, tenant: ns })
   const all = { count: totalCount, filter: searchParams(query), load: async () => (await search(query, { pageNo: 1, pageSize: totalCount })).pageItems }
   if (!totalCount && !grayOnly && !Object.values(searchParams(query)).some(Boolean)) {
@@ -64,7 +66,8 @@ export function view({ totalCount, pageItems, order, elsewhere, grayOnly }, quer
       { head: t('Application'), cell: c => c.appName || '–' },
       { head: t('Last modified'), sort: '-modified', cell: c => c.lastModified ? time(c.lastModified) : '–' },
       { head: t('Operator'), sort: 'author', cell: c => author(c) || '–' },
-    ]} actions=${(selected, clear, filter) => html`<${ActionButton} run=${() => clone(selected, ns, clear)}>${t('Clone…')}<//>
+    ]} actions=${(selected, clear, filter) => html`
+      ${cloneTargets().length > 0 && html`<${ActionButton} run=${() => clone(selected, ns, clear)}>${t('Clone…')}<//>`}
       <${ActionButton} run=${() => filter ? exportConfigs(ns, filter) : exportConfigs(ns, {}, selected.map(c => c.id).join())}>${t('Export')}<//>
       ${selected.map(keyOf).every(mayWriteConfig) && html`<${ActionButton} run=${() => reviewDelete(selected.map(keyOf), clear)}>${t('Delete…')}<//>`}`} />
       <p class="muted">${t('Total: {count}', { count: number(totalCount) })}</p><${Pagination} count=${totalCount} size=${size} />`
@@ -76,7 +79,9 @@ const create = ns => openDialog({
   text: t('A Data ID and a group consist of letters, digits and the characters _ - . :'),
   fields: [{ name: 'name', label: t('Data ID'), hint: t('The file extension sets the format. Example: {example}', { example: 'orders.yaml' }) }, { name: 'group', label: t('Group'), value: 'DEFAULT_GROUP' }],
   run: async ({ name, group }) => {
-    await getConfig({ dataId: name, group, tenant: ns }) // the server rejects an invalid name
+    const key = { dataId: name, group, tenant: ns }
+    if (!mayWriteConfig(key)) throw new UserError(t('You may not write a configuration with this Data ID and group.'))
+    await getConfig(key) // the server rejects an invalid name
     location.hash = link('config', { ns, name, group })
   },
 })

@@ -3,7 +3,7 @@ import { createRef } from './vendor/preact.js'
 import { html, Component } from './ui.js'
 import { currentRoute, link, updateQuery, refresh } from './router.js'
 import { t, number } from './i18n.js'
-import { send } from './api.js'
+import { ask } from './api.js'
 import { namespaceId, namespaceLabel } from './namespace.js'
 
 export const title = () => t('Search content')
@@ -15,7 +15,7 @@ const searchedText = () => currentRoute().query.q?.trim() ?? ''
 export async function load(_, signal) {
   const text = searchedText()
   if (!text) return { text }
-  const { data } = await send('POST', 'v1/console/search/content', { text, limit: 500 }, signal)
+  const { data } = await ask('v1/console/search/content', { text, limit: 500 }, signal)
   return { text, found: data }
 }
 

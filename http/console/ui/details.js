@@ -13,6 +13,9 @@ const details = () => [
   { param: 'schema', label: 'schema' },
 ]
 
+// tagList returns typed tags as the server splits them. It knows no Chinese commas.
+export const tagList = typed => typed.replace(/\s*[，、]\s*/g, ',')
+
 // ChangedDetails is the short form of DetailChanges. It takes the server's list of {name, old, new}.
 export const ChangedDetails = ({ list }) => html`<ul class="details">${list.map(change => html`
   <li><span class="muted">${details().find(d => d.param === change.name)?.label ?? change.name}:</span> ${change.old || '–'} → ${change.new}</li>`)}</ul>`

@@ -26,6 +26,7 @@ export class Draft extends Component {
   }
   componentWillUnmount() {
     clearTimeout(this.timer)
+    this.request?.abort()
   }
 
   format = () => this.state.draft?.type ?? formatOf(this.props.config, this.props.of.dataId)
@@ -40,8 +41,15 @@ export class Draft extends Component {
     } catch {
       unsaved = true // over the browser's quota
     }
-    this.setState({ draft, unsaved })
+    this.setState({ draft, unsaved, discarded: null })
   }
+  // The whole draft is kept, so that a restored draft still conflicts with what was published since its base.
+  discard = () => {
+    const discarded = this.state.draft
+    this.save(null)
+    this.setState({ discarded })
+  }
+  restore = () => this.state.discarded && this.save(this.state.discarded)
   edit = change => this.save({ text: this.text(), base: this.props.config, ...this.state.draft, ...change })
   editGray = release =>
     this.save({ text: release.content, base: release, to: { tag: release.tag, betaIps: release.betaIps } })
@@ -54,17 +62,21 @@ export class Draft extends Component {
     if (input === this.validated) return
     this.validated = input
     clearTimeout(this.timer)
+    this.request?.abort()
+    const { signal } = this.request = new AbortController()
     this.timer = setTimeout(async () => {
       const syntaxError =
         text.length > maxLiveCheck || isCiphertext(this.props.config)
           ? null
-          : await syntaxErrorOf(this.props.of.dataId, format, text)
-      if (input === this.validated) this.setState({ syntaxError: syntaxError?.unchecked ? null : syntaxError })
+          : await syntaxErrorOf(this.props.of.dataId, format, text, signal)
+      if (!signal.aborted) this.setState({ syntaxError: syntaxError?.unchecked ? null : syntaxError })
     }, 400)
   }
   reformat = async () => {
-    const { formatted } = await check({ type: this.format(), content: this.text(), format: true })
-    if (formatted !== undefined) this.edit({ text: formatted })
+    const content = this.text()
+    const { formatted } = await check({ type: this.format(), content, format: true })
+    const editedMeanwhile = this.text() !== content
+    if (formatted !== undefined && !editedMeanwhile) this.editor?.replace(formatted)
   }
   review = async () => {
     const { of: key } = this.props
@@ -87,7 +99,7 @@ export class Draft extends Component {
     const syntaxError = await syntaxErrorOf(this.props.of.dataId, this.format(), text)
     await propose({ key: this.props.of, base, content: text, syntaxError, done: () => this.save(null) })
   }
-  render({ of: key, config, releases, find }, { draft, unsaved, syntaxError }) {
+  render({ of: key, config, releases, find }, { draft, discarded, unsaved, syntaxError }) {
     const format = this.format()
     const writable = mayWriteConfig(key)
     const mayPropose = Boolean(config) && !isCiphertext(config) && !draft?.to
@@ -110,6 +122,7 @@ export class Draft extends Component {
           readOnly=${!editable}
           error=${syntaxError}
           change=${text => this.edit({ text })}
+          undo=${this.restore}
           ready=${editor => {
             this.editor = editor
             if (find) editor.mark(find)
@@ -139,8 +152,10 @@ export class Draft extends Component {
               ${t('Propose…')}
             <//>
           `}
+          ${(draft || discarded) && html`
+            <button onClick=${draft ? this.discard : this.restore}>${draft ? t('Discard changes') : t('Restore discarded changes')}</button>
+          `}
           ${draft && html`
-            <button onClick=${() => this.save(null)}>${t('Discard changes')}</button>
             <${Badge} kind="warn">
               ${draft.to ? t('unpublished changes to a gray release') : t('unpublished changes')}
             <//>

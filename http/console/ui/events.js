@@ -1,5 +1,5 @@
 // A list of events that keeps itself up to date.
-import { html, Component, Badge, ErrorMessage } from './ui.js'
+import { html, Component, Badge, ErrorMessage, OldData } from './ui.js'
 import { link } from './router.js'
 import { ActionButton } from './form.js'
 import { t, time } from './i18n.js'
@@ -47,6 +47,7 @@ export class Events extends Component {
         page = await get(path, { ...params, cursor }, signal)
         this.setState({ page, shown, error: null })
       }
+      this.loadedAt = began
       if (!paused && !cursor) this.schedule(Math.max(pollInterval, 10 * (Date.now() - began)), page.follow) // folding a large import is slow
     } catch (error) {
       if (signal.aborted) return
@@ -58,7 +59,7 @@ export class Events extends Component {
     const outdated = shown !== identity(this.props), failure = error && html`<${ErrorMessage} error=${error} retried />`
     if (!page || error && outdated) return failure || html`<p class="muted">${t('Loading…')}</p>`
     const { events, missingNodes, next } = page
-    return html`${failure}
+    return html`${failure}${error && html`<${OldData} since=${this.loadedAt} />`}
       ${missingNodes.length > 0 && html`<p class="note" role="status">${t('These nodes did not respond, so the events that only they have are missing: {nodes}', { nodes: missingNodes.join(', ') })}</p>`}
       ${events.length ? html`<ol class="events" aria-label=${t('Timeline')} aria-busy=${outdated}>${events.map(e => html`<${Event} key=${`${e.id} ${e.time}`} of=${e} />`)}</ol>`
         : html`<p class="muted">${next ? t('Nothing found so far. There are older events to search.') : none}</p>`}

@@ -36,7 +36,7 @@ const show = (key, config, release) => openDialog({ title: key.dataId, ns: key.t
 const stop = (key, release) => openDialog({
   title: t('Stop this gray release?'), ns: key.tenant, action: t('Stop'), danger: true,
   text: t('Its clients revert to the regular published content.'), body: html`<p>${t('Gray release target')}: ${targetOf(release)}</p>`,
-  run: () => send('DELETE', path, { ...key, ...release.tag ? { tag: release.tag } : { beta: true } }, undefined, ifUnchanged(release)),
+  run: () => send('DELETE', path, { ...key, ...release.tag ? { tag: release.tag } : { beta: true } }, { headers: ifUnchanged(release) }),
 })
 
 // promote makes a gray release the regular content. The server rejects that if either has changed since this review.

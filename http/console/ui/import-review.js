@@ -3,7 +3,7 @@ import { html, Component, Table, Badge, ErrorMessage } from './ui.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
-import { reported, staleError } from './api.js'
+import { reported } from './api.js'
 import { Diff, formatOf } from './editor.js'
 import { ChangedDetails } from './details.js'
 import { getConfig } from './publish.js'
@@ -166,12 +166,9 @@ export async function reviewImport(spec) {
   const written = policy => plan.items.filter(item => !item.same && !isSkipped(item, policy))
 
   async function writePlan(policy) {
-    // A node of 0.8.0 has no fingerprints, so only a second preview can reveal a change.
-    const isChecked = plan.items.every(item => item.fingerprint)
-    if (!isChecked && JSON.stringify(await preview()) !== JSON.stringify(plan)) throw staleError()
     const { succCount } = await write(policy, plan.items)
     const body = html`<${Outcomes} rows=${rowsOf(plan, policy)} ns=${ns} done />`
-    openDialog({ title: resultTitle(number(isChecked ? succCount : written(policy).length)), ns, wide: true, body })
+    openDialog({ title: resultTitle(number(succCount)), ns, wide: true, body })
   }
 
   openDialog({

@@ -9,7 +9,7 @@ import { t, time, number } from './i18n.js'
 import { get, send, mapConcurrently } from './api.js'
 import { mayWriteService } from './access.js'
 import { unlessChanged } from './conflict.js'
-import { getHealth, getSubscribers } from './service-health.js'
+import { getHealth, getSubscribers, Healthy, NotChecked } from './service-health.js'
 import { Override, operatorMetadata, removeOverride, keptUntil } from './override.js'
 
 export const size = 50
@@ -83,16 +83,11 @@ const skipReasons = () => ({
   'forbidden-address': t('Link-local, multicast and cloud metadata addresses are never checked.'),
 })
 
-// Status shows an instance's health. If it is not checked, nothing has confirmed that it is healthy.
 const Status = ({ of: i, failure, skipped }) => html`<div>
   ${!i.enabled && html`<${Badge} kind="warn">${t('offline')}<//>`}
   ${!i.healthy && html`<${Badge} kind="bad">${t('unhealthy')}<//>`}
-  ${
-    i.enabled &&
-    i.healthy &&
-    html`<${Badge} kind=${skipped ? '' : 'ok'}>${skipped ? t('assumed healthy') : t('healthy')}<//>`
-  }
-  ${skipped && html`<${Badge} kind="warn">${t('not checked')}<//>`}
+  ${i.enabled && i.healthy && html`<${Healthy} unchecked=${skipped} />`}
+  ${skipped && html`<${NotChecked} />`}
   ${
     (skipped || !i.healthy) &&
     html`<ul class="muted">
@@ -128,16 +123,10 @@ async function outageWarning(key, instances) {
   ])
   const available = current.filter(i => i.enabled && i.healthy && i.weight > 0).length
   if (available === 0 || available < health.availableInstanceCount) return null
-  return html`<p class="note" role="alert">${t(
-    '{what} will have no available instance, and calls to it will fail. Subscribers: {n}',
-    { what: key.serviceName, n: number(subscribers.length) },
-  )}</p>
-    ${
-      subscribers.length > 0 &&
-      html`<ul class="names" tabindex="0" aria-label=${t('Subscribers')}>${subscribers.map(
-        s => html`<li><span class="code">${s.addrStr}</span> ${s.app}</li>`,
-      )}</ul>`
-    }`
+  return html`<p class="note" role="alert">${t('{what} will have no available instance, and calls to it will fail.', { what: key.serviceName })}</p>
+    ${subscribers.length > 0 && html`<h3>${t('Subscribers: {n}', { n: number(subscribers.length) })}</h3>
+      <ul class="names" tabindex="0" aria-label=${t('Subscribers')}>${subscribers.map(s => html`<li><span class="code">${s.addrStr}</span> ${s.app}</li>`)}</ul>`}
+    <p>${t('Clients that poll without subscribing are affected too. They are known only once the service has an outage.')}</p>`
 }
 
 // confirmOutage calls run, after a confirmation if it ends the traffic to the last available instances.

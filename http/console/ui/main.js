@@ -1,5 +1,5 @@
 // The application shell: menu, namespace selector, login, and polling of the current page.
-import { html, render, ErrorMessage } from './ui.js'
+import { html, render, ErrorMessage, OldData } from './ui.js'
 import { currentRoute, link, updateQuery, loginLink } from './router.js'
 import { t, language, setLanguage } from './i18n.js'
 import { get, session, logOut, reported, notResponding, UserError } from './api.js'
@@ -8,7 +8,7 @@ import { loginPage, firstAdminPage } from './login.js'
 import { resumeSSO, endSSO } from './sso.js'
 import { pages, menu } from './pages.js'
 import { loadNamespaces, namespaces, namespaceId, namespaceLabel, namespaceOptions, NamespaceId } from './namespace.js'
-import { closeDialogs } from './form.js'
+import { closeDialogs, cancelRunning } from './form.js'
 import { SearchButton } from './search.js'
 import { changePassword } from './users.js'
 
@@ -26,17 +26,19 @@ function namespaceFor({ namespaced: kind }, ns) {
 }
 
 let server // as last reported
-let rendered = {} // the rendered page, query, data and failure; may lag behind the URL
+let rendered = {} // {page, query, data, loadedAt, failure, overdue}; may lag behind the URL
 let loading, timer
 const refreshes = [] // callbacks that wait for the next data
 
 const defaultInterval = 3000 // ms between polls
 
-// A page that exports givesAdvice says what is safe to do now. Unlike the others, it drops its data
-// when a poll fails, or takes longer than this many milliseconds.
-const adviceLifetime = 4000
+// When a poll fails, or takes longer than this many milliseconds, the page says that its data is old. A page
+// that exports givesAdvice says what is safe to do now, so it drops its data instead.
+const overdueAfter = 4000
 // That time is counted in ticks, so that a busy browser is not taken for a node that hangs.
-const adviceTick = 250
+const tick = 250
+
+const isStale = () => Boolean(rendered.failure || rendered.overdue)
 
 async function load() {
   clearTimeout(timer)
@@ -44,19 +46,20 @@ async function load() {
   const controller = loading = new AbortController()
   const { page, query } = currentRoute()
   if (page !== rendered.page || ['name', 'ns'].some(k => query[k] !== rendered.query[k]) || query.name && query.group !== rendered.query.group) {
+    cancelRunning()
     rendered = { page, query }
     renderPage()
   }
   const { givesAdvice } = pageAt(page)
   let waited = 0
   const overdue = setInterval(() => {
-    waited += adviceTick
-    if (waited < adviceLifetime || !givesAdvice || controller !== loading) return
+    waited += tick
+    if (waited < overdueAfter || controller !== loading) return
     clearInterval(overdue)
-    rendered = { page, query, failure: notResponding() }
+    rendered = givesAdvice ? { page, query, failure: notResponding() } : { ...rendered, overdue: true }
     renderPage()
-  }, adviceTick)
-  let data, failure
+  }, tick)
+  let data, failure, loadedAt = Date.now()
   try {
     server = await get('v1/console/server/state', {}, controller.signal)
     const current = pageAt(page)
@@ -72,7 +75,7 @@ async function load() {
     data = await current.load?.(query, controller.signal)
   } catch (error) {
     failure = reported(error)
-    if (!givesAdvice && error.status !== 403) data = rendered.data
+    if (!givesAdvice && error.status !== 403) ({ data, loadedAt } = rendered)
   } finally {
     clearInterval(overdue)
   }
@@ -80,7 +83,8 @@ async function load() {
   const { pollInterval = defaultInterval } = pageAt(page)
   const delay = failure && pollInterval === Infinity ? defaultInterval : pollInterval
   if (!document.hidden) timer = delay < Infinity ? setTimeout(load, delay) : setInterval(checkSession, defaultInterval)
-  rendered = { page, query, data, failure }
+  if (isStale() && !failure) dispatchEvent(new Event('recovered'))
+  rendered = { page, query, data, loadedAt, failure }
   renderPage()
   for (const shown of refreshes.splice(0)) shown()
 }
@@ -123,7 +127,7 @@ async function leave() {
 }
 
 function renderPage() {
-  const { page, query, data, failure } = rendered
+  const { page, query, data, loadedAt, failure, overdue } = rendered
   const current = pageAt(page)
   const title = current.title(query)
   document.title = `${title} · Nactor`
@@ -142,9 +146,11 @@ function renderPage() {
         <button class="plain" lang=${language === 'zh' ? 'en' : 'zh'} onClick=${() => setLanguage(language === 'zh' ? 'en' : 'zh')}>${language === 'zh' ? 'English' : '中文'}</button>
       </div>
     </header>
-    <main class=${authPage ? 'auth-page' : ''} data-stale=${Boolean(failure)}>
+    <main class=${authPage ? 'auth-page' : ''} data-stale=${isStale()}>
       <div class="title"><h1 tabindex="-1">${title}</h1>${current.namespaced && html`<${NamespaceSelector} kind=${current.namespaced} ns=${namespaceId(query.ns)} />`}</div>
       ${failure && html`<${ErrorMessage} error=${failure} retried />`}
+      ${overdue && !failure && html`<p class="note" role="status">${t('This node has not responded yet.')}</p>`}
+      ${data && isStale() && html`<${OldData} since=${loadedAt} />`}
       ${data || !current.load ? current.view(data, query, server) : !failure && html`<p class="muted">${t('Loading…')}</p>`}
     </main>`, document.body)
 }

@@ -17,7 +17,7 @@ export const namespaces = () => known
 export const namespaceId = id => id === 'public' ? '' : id ?? ''
 
 // namespaceName falls back to the ID: clients may use a namespace that was never created.
-export const namespaceName = id => known.find(n => n.namespace === namespaceId(id))?.namespaceShowName || id || 'public'
+export const namespaceName = id => known.find(n => n.namespace === namespaceId(id))?.namespaceShowName?.trim() || id || 'public'
 
 // namespaceLabel is for plain text. It has the ID only if several namespaces share the name.
 export function namespaceLabel(id) {

@@ -5,23 +5,25 @@ import { t, number, time } from './i18n.js'
 import { get, send, nullIfUnavailable } from './api.js'
 import { isAdmin, getAsAdmin } from './access.js'
 import { translateMessage } from './server-texts.js'
-import { getStatusOverride, overrideWarning } from './switches.js'
+import { getSwitches, overrideWarning } from './switches.js'
 import { sortedByAddress } from './addresses.js'
 
 export const title = () => t('Nodes')
 
 export async function load(_, signal) {
-  const [{ data: nodes }, store, loads, override] = await Promise.all([
+  const [{ data: nodes }, store, loads, { overriddenServerStatus: override }] = await Promise.all([
     get('v1/core/cluster/nodes', {}, signal),
     nullIfUnavailable(get('v1/ns/operator/cluster/state', {}, signal)),
     getAsAdmin('v2/core/loader/cluster', signal, { detail: [] }),
-    getStatusOverride(signal),
+    getSwitches(signal),
   ])
   const metrics = Object.fromEntries(loads.detail.map(d => [d.address, d.metric]))
   return { nodes: nodes.map(n => ({ ...n, leads: store?.voteFor === n.address, ...metrics[n.address] })), override }
 }
 
 const up = n => n.state === 'UP'
+const canMoveClients = nodes => nodes.filter(up).length > 1
+const moveClients = (operation, params) => send('GET', `v2/core/loader/${operation}`, params, { writes: true })
 
 // shownState returns the status that clients get from a node. The member list ignores an override.
 export const shownState = (n, override) => up(n) && override || n.state
@@ -92,7 +94,7 @@ export const view = ({ nodes, override }) => html`
               nodes.length > 1 &&
               !n.extendInfo.removed &&
               (up(n) ? html`
-                <button disabled=${!(n.sdkConCount > 0)} onClick=${() => move(n, nodes)}>
+                <button disabled=${!(n.sdkConCount > 0 && canMoveClients(nodes))} onClick=${() => move(n, nodes)}>
                   ${t('Move clients…')}
                 </button>
               ` : html`
@@ -103,9 +105,9 @@ export const view = ({ nodes, override }) => html`
       },
     ]}
   />
-  ${nodes.some(n => n.sdkConCount > 0) && html`
+  ${canMoveClients(nodes) && nodes.some(n => n.sdkConCount > 0) && html`
     <p class="actions">
-      <${ActionButton} run=${() => get('v2/core/loader/smartReloadCluster')}>${t('Rebalance clients')}<//>
+      <${ActionButton} run=${() => moveClients('smartReloadCluster')}>${t('Rebalance clients')}<//>
       <span class="muted">
         ${t('Applies to connected 2.x clients. They reconnect to other nodes automatically, without data loss.')}
       </span>
@@ -125,7 +127,7 @@ const move = (n, nodes) =>
     action: t('Move'),
     text: t('Move all clients before you stop a node. They reconnect to other nodes automatically, without data loss.'),
     fields: [
-      { name: 'count', label: t('Clients to keep'), type: 'number', min: 0, value: 0 },
+      { name: 'count', label: t('Clients to keep'), type: 'number', min: 0, max: 2 ** 31 - 1, value: 0 },
       {
         name: 'redirectAddress',
         label: t('Target node'),
@@ -135,7 +137,7 @@ const move = (n, nodes) =>
         ],
       },
     ],
-    run: values => get('v2/core/loader/reloadCurrent', { address: n.address, ...values }),
+    run: values => moveClients('reloadCurrent', { address: n.address, ...values }),
   })
 
 const remove = n =>

@@ -26,7 +26,8 @@ export function view({ figures, filtered, subscribersEstimated, missingNodes, al
     ${now.services + now.configurations + alerts.outageCount > 0 || alertsOf(alerts).length > 0 ? html`<${Alerts} of=${alerts} />` : html`<${NoServices} />`}
     <dl class="tiles">
       <${Tile} name=${t('Services')} value=${now.services} to="services">${alerts.outageCount > 0 && html`<${Badge} kind="bad">${t('{n} unavailable', { n: number(alerts.outageCount) })}<//>`}<//>
-      <${Tile} name=${t('Instances')} value=${now.instances} to="services">${alerts.unhealthyInstanceCount > 0 && html`<${Badge} kind="warn">${t('{n} unhealthy', { n: number(alerts.unhealthyInstanceCount) })}<//>`}<//>
+      <${Tile} name=${t('Instances')} value=${now.instances} to="services">${alerts.unhealthyInstanceCount > 0 && html`<${Badge} kind="warn">${t('{n} unhealthy', { n: number(alerts.unhealthyInstanceCount) })}<//>`}
+        ${alerts.uncheckedInstanceCount > 0 && html`<${Badge} kind="warn">${t('{n} not checked', { n: number(alerts.uncheckedInstanceCount) })}<//>`}<//>
       <${Tile} name=${t('Configurations')} value=${now.configurations} to="configs" />
       ${!filtered && html`<${Tile} name=${t('Subscriptions')} value=${now.subscribers}>${subscribersEstimated && html`<${Badge}>${t('estimated')}<//>`}<//>`}
       <${Tile} name=${t('Nodes')} value=${alerts.nodes.length - unavailable} to="nodes">${unavailable > 0 && html`<${Badge} kind="bad">${t('{n} unavailable', { n: unavailable })}<//>`}<//>

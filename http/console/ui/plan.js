@@ -2,7 +2,7 @@
 import { html } from './ui.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
-import { send, UserError } from './api.js'
+import { ask, send, UserError } from './api.js'
 import { translateMessage } from './server-texts.js'
 
 export const rolloutsPath = 'v1/cs/rollouts'
@@ -76,7 +76,7 @@ export const Signals = ({ plan: { healthPath, query } }) => html`<ul class="sign
 export async function reviewRollout(key, route, params, values, done) {
   lastPlans.set(JSON.stringify(key), values)
   const request = { ...key, ...params, ...planParams(values) }
-  const { data: { listeners, steps, warnings, refusal } } = await send('POST', rolloutsPath + route, { ...request, dryRun: true })
+  const { data: { listeners, steps, warnings, refusal } } = await ask(rolloutsPath + route, { ...request, dryRun: true })
   if (refusal) throw new UserError(sentence(refusal.message))
   openDialog({
     title: t('Roll out {what}?', { what: key.dataId }), ns: key.tenant, action: t('Start rollout'), wide: true,

@@ -202,7 +202,7 @@ export async function reviewPublish(spec) {
     const { content, encryptedDataKey } = version
     try {
       const params = { ...key, ...spec.attributes, content, encryptedDataKey, type: format, appName: spec.appName, tag: gray.tag || null }
-      await send('POST', path, params, undefined, headers)
+      await send('POST', path, params, { headers })
     } catch (error) {
       if (error.stale && !reviewed) return reviewAgain()
       throw error
@@ -291,7 +291,7 @@ export async function reviewDelete(keys, done, shown) {
     `,
     run: async () => {
       await mapConcurrently(list, ({ key, config }) =>
-        send('DELETE', path, key, undefined, config ? ifUnchanged(config) : {}),
+        send('DELETE', path, key, { headers: config && ifUnchanged(config) }),
       )
       done()
     },

@@ -19,11 +19,14 @@ const command = (r, name, params) => send('POST', `${rolloutsPath}/${name}`, { .
 
 export const isOpen = r => !['finished', 'rolled-back', 'aborted', 'stopped', 'rejected'].includes(r.state)
 
+// The server records the withdrawal of a proposal as a rejection by its author.
+const isWithdrawn = r => Boolean(r.proposer) && r.reason?.user === r.proposer
+
 export function State({ of: r }) {
   const [kind, text] = {
     proposed: ['warn', t('proposed')], starting: ['ok', t('rolling out')], running: ['ok', t('rolling out')], paused: ['warn', t('paused')],
     finishing: ['ok', t('finishing')], withdrawing: ['warn', t('rolling back')], finished: ['', t('published')], 'rolled-back': ['bad', t('rolled back')],
-    aborted: ['warn', t('aborted')], stopped: ['warn', t('stopped')], rejected: ['', t('rejected')],
+    aborted: ['warn', t('aborted')], stopped: ['warn', t('stopped')], rejected: ['', isWithdrawn(r) ? t('withdrawn') : t('rejected')],
   }[r.state] ?? ['', r.state]
   return html`<span><${Badge} kind=${kind}>${text}<//>${r.outdated && html`<${Badge} kind="bad">${t('configuration changed since')}<//>`}</span>`
 }

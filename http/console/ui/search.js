@@ -4,7 +4,7 @@ import { html, Component, Badge, ErrorMessage } from './ui.js'
 import { link } from './router.js'
 import { openDialog } from './form.js'
 import { t, number } from './i18n.js'
-import { send, reported } from './api.js'
+import { ask, reported } from './api.js'
 import { namespaceId, namespaceLabel } from './namespace.js'
 
 const typingPause = 150 // ms
@@ -23,7 +23,7 @@ const kindName = kind =>
 // search, so it stays out of the request's URL, which proxies log.
 async function searchNames(text, signal) {
   await new Promise(resolve => setTimeout(resolve, typingPause))
-  const { results, more } = (await send('POST', 'v1/console/search', { text }, signal)).data
+  const { results, more } = (await ask('v1/console/search', { text }, signal)).data
   if (results.length === 0) {
     return { status: t('No name or address matches. Press Enter to search the content of configurations.') }
   }

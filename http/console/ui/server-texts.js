@@ -1,5 +1,5 @@
 // Translations of server messages. The server responds in English, except where it copies Nacos's
-// Chinese messages. Keys are the server's format strings, or parts of them; $1 is the first argument.
+// messages. Keys are the server's format strings, or parts of them; $1 is the first argument.
 // TestServerTexts checks that each key occurs in the Go sources.
 import { language } from './i18n.js'
 
@@ -106,12 +106,8 @@ const chinese = {
   'the request may still be executed': '请求仍可能被执行',
 
   // Configurations
-  'invalid dataId : %s': 'Data ID 无效：$1',
-  'invalid group : %s': '分组无效：$1',
-  'invalid tag : %s': '标签无效：$1',
   'too long %s, over %d': '$1 过长，最多 $2',
   'too much config_tags, over %d': '标签过多，最多 $1 个',
-  'content is blank': '内容为空',
   'invalid content, over %d bytes once it is encrypted, which doubles its size': '内容过大：加密后大小翻倍，最多 $1 字节',
   'invalid content, over %d bytes': '内容过大，最多 $1 字节',
   'the configs exceed %d bytes in total: export fewer at once': '内容超过 $1 字节：请减少一次导出的数量',
@@ -149,6 +145,25 @@ const chinese = {
   'no root element': '没有元素',
   'more than one root element': '根元素只能有一个，但出现了第二个',
   'nested more than %d levels deep': '嵌套超过 $1 层',
+
+  // Invalid input
+  'For input string: %q': '$1 不是有效的数字',
+  'content is blank : ': '内容不能为空。',
+  'invalid dataId : ': 'Data ID 只能包含字母、数字和 _ - . :，当前为：',
+  'invalid group : ': '分组只能包含字母、数字和 _ - . :，当前为：',
+  'invalid tag : ': '标签只能包含字母、数字和 _ - . :，当前为：',
+  'invalid tenant': '命名空间 ID 无效。',
+  'config data not exist': '配置不存在。',
+  "Param '%s' is required.": '缺少 $1 的值。',
+  "Required String parameter '%s' is not present": '缺少 $1 的值。',
+  "Param 'serviceName' is illegal, groupName can't be empty": '分组不能为空。',
+  'specified service not exist, serviceName : %s': '服务 $1 不存在。',
+  'service not found, namespace: %s, service: %s': '服务不存在，命名空间：$1，服务名：$2',
+  'service %s not found!': '服务 $1 不存在。',
+  'no ips found for cluster %s in service %s': '服务 $2 的集群 $1 中已没有此实例。',
+  'instance not exist: %s:%d:unknown:%s_%s_true_false_%s': '实例 $1:$2 不存在。',
+  'instance format invalid: The weights range from 0.0 to 10000.0': '权重必须在 0 到 10000 之间。',
+  'metadata format incorrect:': '元数据无效：',
 
   // Namespaces
   'namespace %s does not exist': '命名空间 $1 不存在',
@@ -237,8 +252,47 @@ const chinese = {
   'double write cannot be turned off while %s runs %s (%s): replace it by 2.X first': '$1 运行的是 $2（$3），不能关闭双写：请先将其替换为 2.X',
 }
 
-// Messages that Nacos returns in Chinese.
+// Messages that the API copies from Nacos, in Chinese or in poor English.
 const english = {
+  'For input string: %q': '$1 is not a valid number',
+  'content is blank : ': 'The content must not be blank.',
+  "Service %s is not empty, can't be delete. Please unregister instance first": 'Service $1 still has instances. Deregister them before you delete it.',
+  'invalid dataId : ': 'A Data ID may contain only letters, digits, “_”, “-”, “.” and “:”. This is not valid: ',
+  'invalid group : ': 'A group may contain only letters, digits, “_”, “-”, “.” and “:”. This is not valid: ',
+  'invalid tag : ': 'A tag may contain only letters, digits, “_”, “-”, “.” and “:”. This is not valid: ',
+  'invalid tenant': 'The namespace ID is not valid.',
+  'too much config_tags, over %d': 'A configuration can have at most $1 tags.',
+  'too long %s, over %d': 'The value of $1 may have at most $2 characters.',
+  'invalid content, over %d bytes once it is encrypted, which doubles its size': 'The content exceeds $1 bytes once it is encrypted, which doubles its size.',
+  'invalid content, over %d bytes': 'The content may have at most $1 bytes.',
+  'config data not exist': 'The configuration does not exist.',
+  "Param '%s' is required.": 'A value for $1 is required.',
+  "Required String parameter '%s' is not present": 'A value for $1 is required.',
+  "Param 'serviceName' is illegal, groupName can't be empty": 'The group must not be blank.',
+  'dom name can only have these characters: 0-9a-zA-Z-._:, current: ': 'A service name and a group may contain only A–Z, a–z, digits, “_”, “-”, “.” and “:”. This is not valid: ',
+  'cluster name can only have these characters: 0-9a-zA-Z-, current: ': 'A cluster name may contain only A–Z, a–z, digits and hyphens. This is not valid: ',
+  'specified service %s already exists!': 'Service $1 already exists.',
+  'specified service already exists, serviceName : %s': 'Service $1 already exists.',
+  'specified service not exist, serviceName : %s': 'Service $1 does not exist.',
+  'service not found, namespace: %s, serviceName: %s': 'Service $2 does not exist in the namespace $1.',
+  'service not found, namespace: %s, service: %s': 'Service $2 does not exist in the namespace $1.',
+  'service %s is not found!': 'Service $1 does not exist.',
+  'service %s not found!': 'Service $1 does not exist.',
+  'no ips found for cluster %s in service %s': 'The cluster $1 of service $2 no longer has this instance.',
+  'no matched ip found!': 'The instance does not exist.',
+  'instance not exist: %s:%d:unknown:%s_%s_true_false_%s': 'The instance $1:$2 does not exist.',
+  'instance format invalid: The weights range from 0.0 to 10000.0': 'The weight must be from 0 to 10000.',
+  'metadata format incorrect:': 'The metadata is not valid: ',
+  'authorization failed!': 'Permission denied.',
+  'unknown user!': 'The username or the password is wrong.',
+  'token expired!': 'The token has expired.',
+  'token invalid!': 'The token is not valid.',
+  'cannot delete admin: %s': '$1 is an administrator, and cannot be deleted.',
+  'role %s not found!': 'The role $1 does not exist.',
+  "role '%s' is not permitted to create!": 'The role $1 cannot be created.',
+  'user %s not exist!': 'The user $1 does not exist.',
+  "user '%s' not found!": 'The user $1 does not exist.',
+  "user '%s' already exist!": 'The user $1 already exists.',
   '目标 namespace 不存在': 'the target namespace does not exist',
   '导入的文件数据为空': 'the file is damaged, or is not a ZIP archive of configurations',
   '导入的元数据非法': 'invalid .metadata.yml in the archive',

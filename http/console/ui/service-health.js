@@ -11,13 +11,18 @@ export async function getSubscribers(key, signal, pageSize = 100) {
   return { subscribers: subscribers.filter(s => s.serviceName === `${key.groupName || 'DEFAULT_GROUP'}@@${key.serviceName}`), more: count > subscribers.length }
 }
 
+// Healthy does not vouch for what no check has confirmed.
+export const Healthy = ({ unchecked }) => unchecked ? html`<${Badge}>${t('assumed healthy')}<//>` : html`<${Badge} kind="ok">${t('healthy')}<//>`
+
+export const NotChecked = () => html`<${Badge} kind="warn">${t('not checked')}<//>`
+
 // Health shows badges. An instance is available if it is healthy, online and has a weight.
-export function Health({ ipCount: all, healthyInstanceCount: healthy, offlineInstanceCount: offline, availableInstanceCount: available, protected: isProtected, uncheckedInstances: unchecked = [], outage }) {
+export function Health({ ipCount: all, healthyInstanceCount: healthy, offlineInstanceCount: offline, availableInstanceCount: available, protected: isProtected, uncheckedInstanceCount: unchecked, outage }) {
   if (!all && !outage) return html`<${Badge}>${t('empty')}<//>`
   return html`<span>${outage ? html`<${Badge} kind="bad">${t('outage')}<//> <small>${t('since {time}', { time: time(outage.since) })}</small> `
-    : !available && html`<${Badge} kind="warn">${t('unavailable')}<//>`}${available > 0 && healthy === all && html`<${Badge} kind="ok">${t('healthy')}<//>`}
+    : !available && html`<${Badge} kind="warn">${t('unavailable')}<//>`}${available > 0 && healthy === all && html`<${Healthy} unchecked=${unchecked > 0} />`}
     ${healthy < all && html`<${Badge} kind="warn">${t('{n} unhealthy', { n: number(all - healthy) })}<//>`}
     ${offline > 0 && html`<${Badge}>${t('{n} offline', { n: number(offline) })}<//>`}
-    ${unchecked.length > 0 && html`<${Badge} kind="warn">${t('{n} not checked', { n: number(unchecked.length) })}<//>`}
+    ${unchecked > 0 && html`<${Badge} kind="warn">${t('{n} not checked', { n: number(unchecked) })}<//>`}
     ${isProtected && html`<${Badge} kind="warn">${t('protect threshold reached')}<//>`}</span>`
 }

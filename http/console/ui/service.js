@@ -92,6 +92,7 @@ export function view({ service, clusters, list, count, in1xMode, kept, health, s
           ]} />`
         : html`<p class="muted">${t('This service has no subscribers.')}</p>`
     }
+    <p class="muted">${t('Clients that poll without subscribing are not listed.')}</p>
     ${more && html`<p class="muted">${t('Only the first subscribers are listed.')}</p>`}
     ${events}`
 }

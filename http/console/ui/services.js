@@ -15,11 +15,17 @@ export const title = () => t('Services')
 export const functionMode = 'naming'
 export const namespaced = 'naming'
 
+// splitServiceName understands GROUP@@name, as logs and clients write it.
+export function splitServiceName(text = '', group) {
+  const [service, namedGroup] = text.split('@@').reverse()
+  return { service, group: namedGroup || group }
+}
+
 export async function load(query, signal) {
-  const { ns, q = '', group, health, sort, full } = trimmed(query)
-  const [name, namedGroup] = q.split('@@').reverse() // logs and clients write GROUP@@name
+  const { ns, q, group, health, sort, full } = trimmed(query)
+  const named = splitServiceName(q, group)
   const filter = {
-    namespaceId: ns, serviceNameParam: name, groupNameParam: namedGroup || group, worstFirst: sort !== 'name', hasIpCount: full,
+    namespaceId: ns, serviceNameParam: named.service, groupNameParam: named.group, worstFirst: sort !== 'name', hasIpCount: full,
     ...health === 'outage' ? { outage: true } : { health: health || null },
   }
   const data = await loadPage(size, async page => (await get('v1/ns/catalog/health/services', { ...filter, ...page }, signal)).data)

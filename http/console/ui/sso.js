@@ -2,7 +2,7 @@
 // callback is useless anywhere else, and a second time.
 import { currentRoute } from './router.js'
 import { t } from './i18n.js'
-import { send, startSession, reported, UserError } from './api.js'
+import { ask, get, startSession, reported, UserError } from './api.js'
 
 const pendingKey = 'nactor-sso'
 const baseUrl = new URL('.', location).href
@@ -17,7 +17,7 @@ export function forgetSSOFailure() { failure = undefined }
 // beginSSO leaves for the provider. back is the route to show after the login.
 export async function beginSSO(back) {
   forgetSSOFailure()
-  const login = await send('POST', 'v1/auth/oidc/login', { baseUrl })
+  const login = await ask('v1/auth/oidc/login', { baseUrl })
   // The browser will return to the server's external URL, and can keep the secret only there.
   if (new URL(login.baseUrl).origin !== location.origin) return location.assign(`${login.baseUrl}#/sso?${new URLSearchParams({ back })}`)
   sessionStorage.setItem(pendingKey, JSON.stringify({ ...login, back }))
@@ -35,7 +35,7 @@ export async function resumeSSO() {
     if (!query.state) return await beginSSO(back)
     if (query.state !== login.state) throw new UserError(t('This login has already been used, or began in another tab. Log in again.'))
     if (query.error) throw new UserError(t('The provider rejected the login: {reason}', { reason: query.error }))
-    startSession(await send('POST', 'v1/auth/oidc/token', { baseUrl: login.baseUrl, code: query.code, verifier: login.verifier }), true)
+    startSession(await ask('v1/auth/oidc/token', { baseUrl: login.baseUrl, code: query.code, verifier: login.verifier }), true)
     history.replaceState(null, '', `#${back}`)
   } catch (error) {
     failure = new UserError(reported(error).message)
@@ -46,7 +46,7 @@ export async function resumeSSO() {
 // added here, so that it appears in no access log on the way to the server.
 export async function endSSO(idTokenHint) {
   try {
-    const { url } = await send('GET', 'v1/auth/oidc/logout', { baseUrl })
+    const { url } = await get('v1/auth/oidc/logout', { baseUrl })
     if (url) location.assign(idTokenHint ? `${url}&${new URLSearchParams({ id_token_hint: idTokenHint })}` : url)
   } catch (error) {
     failure = new UserError(t('You are logged out here, but not at the provider: {reason}', { reason: reported(error).message }))

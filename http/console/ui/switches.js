@@ -14,8 +14,13 @@ export const adminOnly = true
 
 export const load = (_, signal) => get(path, {}, signal)
 
-// getStatusOverride returns the status that an operator has forced on all nodes, if any.
-export const getStatusOverride = async signal => (await nullIfUnavailable(get(path, {}, signal)))?.overriddenServerStatus
+export const getSwitches = async signal => await nullIfUnavailable(get(path, {}, signal)) ?? {}
+
+// switchWarnings says what the switches that are off keep the server from doing.
+export const switchWarnings = ({ healthCheckEnabled, pushEnabled }) => [
+  healthCheckEnabled === false && t('The switch check is off: instances that miss heartbeats or fail checks stay healthy.'),
+  pushEnabled === false && t('The switch pushEnabled is off: subscribers are not told of changes.'),
+].filter(Boolean)
 
 // overrideWarning says what a status override does. The value 'null' is none.
 export function overrideWarning(status) {
@@ -35,12 +40,12 @@ const onOff = () => [{ value: 'true', label: t('on') }, { value: 'false', label:
 const switches = () => [
   { entry: 'pushEnabled', text: t('Push changes to subscribers'), options: onOff() },
   { entry: 'check', field: 'healthCheckEnabled', text: t('Health checks: remove instances that miss heartbeats or fail checks'), options: onOff() },
-  { entry: 'healthCheckTimes', field: 'checkTimes', text: t('Consecutive check results needed to change the health of a persistent instance'), min: 1 },
+  { entry: 'healthCheckTimes', field: 'checkTimes', text: t('Consecutive check results needed to change the health of a persistent instance'), min: 1, max: 2 ** 31 - 1 },
   { entry: 'clientBeatInterval', text: t('Client heartbeat interval (ms)'), min: 1000, max: 10_000,
     hint: t('From 1000 to 10000. With a longer interval, a failed instance would get traffic for longer.') },
   { entry: 'lightBeatEnabled', text: t('Lightweight heartbeats (without instance data)'), options: onOff() },
   { entry: 'defaultInstanceEphemeral', text: t('Instances are ephemeral by default'), options: onOff() },
-  { entry: 'pushCacheMillis', field: 'defaultPushCacheMillis', text: t('Client polling interval (ms)'), min: 10_000 },
+  { entry: 'pushCacheMillis', field: 'defaultPushCacheMillis', text: t('Client polling interval (ms)'), min: 10_000, max: Number.MAX_SAFE_INTEGER },
   { entry: 'overriddenServerStatus', text: t('Server status override'), warning: overrideWarning, options: [
     { value: 'null', label: t('no override') }, ...['UP', 'READ_ONLY', 'WRITE_ONLY', 'DOWN'].map(s => ({ value: s, label: s }))] },
 ]

@@ -1,15 +1,15 @@
 // The server's check for broken text.
 import { html } from './ui.js'
 import { t } from './i18n.js'
-import { send } from './api.js'
+import { ask } from './api.js'
 import { translateMessage } from './server-texts.js'
 import { formatOf } from './editor.js'
 
-export const check = async params => (await send('POST', 'v1/cs/configs/check', params)).data
+export const check = async (params, signal) => (await ask('v1/cs/configs/check', params, signal)).data
 
 // syntaxErrorOf returns {line, message}, or null. If the check fails, it returns {unchecked, message}.
-export async function syntaxErrorOf(dataId, type, content) {
-  const { right, line, reason } = content ? await check({ dataId, type, content }).catch(() => ({})) : { right: true }
+export async function syntaxErrorOf(dataId, type, content, signal) {
+  const { right, line, reason } = content ? await check({ dataId, type, content }, signal).catch(() => ({})) : { right: true }
   if (right) return null
   const format = ['text', 'unset'].includes(type) ? formatOf(null, dataId.toLowerCase()) : type
   return describeSyntaxError({ unchecked: right === undefined, format, line, reason })

@@ -6,6 +6,7 @@ import { t } from './i18n.js'
 import { isAdmin } from './access.js'
 import { namespaceOptions, namespaceLabel } from './namespace.js'
 import { Events } from './events.js'
+import { splitServiceName } from './services.js'
 import { hostOf } from './addresses.js'
 
 export const title = () => t('Timeline')
@@ -90,7 +91,7 @@ export function view(_, { page, paused, ...query }) {
       <${Filter} name="ip" label="IP" /><${Filter} name="user" label=${t('Operator')} />
       ${exact && html`<${CheckboxFilter} name="exact" label=${t('Whole names only')} />`}
       ${unfolded && html`<${CheckboxFilter} name="unfolded" label=${t('List each change of an import')} />`}</div></details>
-    <${Events} filter=${{ since, until, namespace, group, service, config, ip: ip && hostOf(ip), user, kind, partial: exact ? '' : 'true', fold: unfolded ? '' : 'true' }}
+    <${Events} filter=${{ since, until, namespace, ...splitServiceName(service, group), config, ip: ip && hostOf(ip), user, kind, partial: exact ? '' : 'true', fold: unfolded ? '' : 'true' }}
       cursor=${page} limit=${pageSize(50)} paused=${paused === 'true'} none=${whyNone(filter)}
       footer=${next => (page || next || query.size) && html`<nav class="pages" aria-label=${t('Pagination')}>${page && pageLink('', t('Newest'))}${next && pageLink(next, t('Older'))}
         <${PageSize} size=${pageSize(50)} onChange=${size => updateQuery({ size, page })} /></nav>`} />

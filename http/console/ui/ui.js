@@ -1,7 +1,7 @@
 // Components shared by all pages.
 import { h, render, Component, createRef } from './vendor/preact.js'
 import htm from './vendor/htm.js'
-import { t } from './i18n.js'
+import { t, time } from './i18n.js'
 import { session } from './api.js'
 import { isAdmin } from './access.js'
 import { currentRoute, updateQuery, loginLink } from './router.js'
@@ -76,14 +76,19 @@ export class Command extends Component {
 
 // ErrorMessage shows an error and, for a 403, how to get access. retried means that the page repeats the request.
 export function ErrorMessage({ error, retried }) {
+  const isSilent = retried && error.noResponse
   if (error.status !== 403 || session()) {
-    return html`<div class="error" role="alert"><p>${error.message}</p>${error.details}
-      ${retried && error.noResponse && html`<p>${t('The page retries automatically.')}</p>`}
+    return html`<div class="error" role="alert"><p>${isSilent ? t('This node is not responding. Check that it is running and reachable.') : error.message}</p>${error.details}
+      ${isSilent && html`<p>${t('The page retries automatically.')}</p>`}
       ${error.status === 403 && html`<p>${t('You are logged in as {user}, who does not have permission to do this.', { user: session().user })}</p>`}
       ${error.needs && html`<p>${t('Ask an administrator for {permission}.', { permission: error.needs })}</p>`}</div>`
   }
   return html`<div class="error" role="alert"><${AdminLogin} /></div>`
 }
+
+// OldData precedes data that could not be updated since a time.
+export const OldData = ({ since }) =>
+  html`<p class="note" role="status">${t('What follows is from {time}, and may be out of date.', { time: time(since) })}</p>`
 
 const AdminLogin = () => html`<p>${t('Administrator access is required.')} <a href=${loginLink()}>${t('Log in')}</a></p>
   <p>${t('Or open http://localhost:{port}/nacos/ on the server host, where no login is required. You can also create the first administrator there:', { port: location.port || 80 })}

@@ -38,14 +38,13 @@ export function view({ userList, bindings, grants }) {
         <button onClick=${() => removeUser(u)}>${t('Delete')}</button></div>` },
     ]} />
     <h2>${t('Permissions')}</h2>
-    <p><button onClick=${addPermission}>${t('Add permission')}</button></p>
+    <p><button onClick=${() => addPermission(bindings)}>${t('Add permission')}</button></p>
     <p class="muted">${t('{role} has all permissions.', { role: admin })}</p>
     ${grants.length > 0 && html`<${PagedTable} param="permissions" label=${t('Permissions')} rows=${grants} name=${p => p.role + p.resource + p.action} columns=${[
       { head: t('Role'), cell: p => p.role },
       { head: t('Namespace'), cell: p => namespaceOf(p) === '*' ? t('all namespaces') : namespaceLabel(namespaceOf(p)) },
       { head: t('Resource'), cell: p => html`<small class="code resource">${p.resource}</small>` },
-      { head: t('Allows'), wide: true, cell: p => html`<ul>${Object.entries(kinds()).filter(([kind]) => covers(p.resource, kind)).map(([, { label, actions }]) =>
-        html`<li>${label}: ${actions[p.action] ?? p.action}</li>`)}</ul>` },
+      { head: t('Allows'), wide: true, cell: p => html`<${Allows} of=${p} />` },
       { head: t('Actions'), cell: p => html`<button onClick=${() => removePermission(p)}>${t('Remove')}</button>` },
     ]} />`}`
 }
@@ -59,6 +58,12 @@ const kinds = () => ({
   config: { label: t('Configurations'), actions: { r: t('read'), rw: t('read, publish and delete'), w: t('publish and delete') } },
   ai: { label: t('MCP servers'), actions: { '': t('no access'), r: t('discover'), rw: t('discover, register, change and delete'), w: t('register, change and delete') } },
 })
+
+const Allows = ({ of: p }) => html`<ul>${Object.entries(kinds()).filter(([kind]) => covers(p.resource, kind)).map(([, { label, actions }]) =>
+  html`<li>${label}: ${actions[p.action] ?? p.action}</li>`)}</ul>`
+
+// rolesIn returns the roles that can get permissions. A role exists only while a user has it.
+const rolesIn = bindings => [...new Set(bindings.map(r => r.role))].filter(role => role !== admin).sort()
 
 // actionFields has one field for each kind. extra has further options, by kind.
 const actionFields = (when, extra = {}) => Object.entries(kinds()).map(([name, { label, hint, actions }]) => ({ name, label, hint, when,
@@ -110,7 +115,8 @@ const removeUser = ({ username }) => openDialog({
 
 const bindRole = ({ username }, bindings) => openDialog({
   title: t('Bind a role to {user}', { user: username }), action: t('Save'),
-  fields: [{ name: 'role', label: t('Role'), hint: t('Existing roles: {roles}', { roles: [...new Set([admin, ...bindings.map(r => r.role)])].join(', ') }) }],
+  fields: [{ name: 'role', label: t('Role'), suggestions: [admin, ...rolesIn(bindings)], autocomplete: 'off',
+    hint: t('Existing roles: {roles}', { roles: [admin, ...rolesIn(bindings)].join(', ') }) }],
   text: /^OIDC_.*_[a-z2-7]{16}$/.test(username) &&
     t('This role stays until you remove it, whatever the provider claims.'),
   run: ({ role }) => send('POST', roles, { username, role, admin: role === admin }),
@@ -121,18 +127,28 @@ const unbindRole = ({ username, role }) => openDialog({
   run: () => send('DELETE', roles, { username, role }),
 })
 
-const addPermission = () => openDialog({
-  title: t('Add permission'), action: t('Save'),
-  fields: [{ name: 'role', label: t('Role') }, namespaceField(),
-    { name: 'group', label: t('Group'), value: '*' }, { name: 'name', label: t('Service name or Data ID'), value: '*', hint: t('* is the only wildcard. Regular expressions do not work.') }, ...actionFields()],
-  run: async ({ role, ...values }) => {
-    const granted = permissionsOf(values)
-    if (!granted.length) throw new UserError(t('Choose at least one kind of access.'))
-    for (const p of granted) await send('POST', permissions, { role, ...p })
-  },
-})
+function addPermission(bindings) {
+  const title = t('Add permission'), names = rolesIn(bindings)
+  if (names.length === 0) return openDialog({ title, text: t('A permission belongs to a role. Bind a role to a user first.') })
+  const options = [{ value: '', label: t('Choose a role') }, ...names.map(role => ({ value: role, label: role }))]
+  openDialog({ title, action: t('Save'), fields: permissionFields(options), run: grant })
+}
+
+const permissionFields = roleOptions => [
+  { name: 'role', label: t('Role'), options: roleOptions, required: true }, namespaceField(),
+  { name: 'group', label: t('Group'), value: '*' },
+  { name: 'name', label: t('Service name or Data ID'), value: '*', hint: t('* is the only wildcard. Regular expressions do not work.') },
+  ...actionFields(),
+]
+
+async function grant({ role, ...values }) {
+  const granted = permissionsOf(values)
+  if (!granted.length) throw new UserError(t('Choose at least one kind of access.'))
+  for (const p of granted) await send('POST', permissions, { role, ...p })
+}
 
 const removePermission = p => openDialog({
   title: t('Remove this permission?'), ns: namespaceOf(p), text: `${p.role}: ${p.resource}`, danger: true, action: t('Remove'),
+  body: html`<h3>${t('Allows')}</h3><${Allows} of=${p} />`,
   run: () => send('DELETE', permissions, p),
 })

@@ -1,0 +1,44 @@
+// What the user has started with a button or a dialog, and how it is canceled.
+//
+// A request without a signal of its own belongs to the running actions. Canceling aborts these requests and never
+// settles them. So an action ends at the request that it waits for, and no error handler of it can send another.
+// Therefore an action must not wait for anything else, such as a timer, before a request.
+
+let running = null // the actions that overlap in time are canceled together
+
+// perform runs an action. It resolves to false if the action was canceled.
+export async function perform(run) {
+  const group = running ??= { actions: 0, requests: 0, wrote: false, controller: new AbortController(), canceled: Promise.withResolvers() }
+  group.actions++
+  try {
+    return await Promise.race([Promise.try(run).then(() => true), group.canceled.promise])
+  } finally {
+    if (--group.actions === 0 && running === group) running = null
+  }
+}
+
+// asPartOfAction calls request(signal) for the running actions, if there are any.
+export async function asPartOfAction(request, writes) {
+  const group = running
+  if (!group) return request()
+  const { signal } = group.controller
+  group.requests++
+  group.wrote ||= writes
+  try {
+    return await request(signal)
+  } finally {
+    group.requests--
+    if (signal.aborted) await new Promise(() => {})
+  }
+}
+
+// cancelActions ends the running actions, and reports whether they had already sent a write. Actions that wait for
+// no request have done their work, and are left to finish.
+export function cancelActions() {
+  if (!running?.requests) return false
+  const { controller, canceled, wrote } = running
+  running = null
+  controller.abort()
+  canceled.resolve(false)
+  return wrote
+}
