@@ -201,6 +201,19 @@ func (p *page) click(text string) {
 	})()`)
 }
 
+// clickWithKeyboard presses Enter on the button with the given text.
+func (p *page) clickWithKeyboard(text string) {
+	p.t.Helper()
+	p.waitUntil("there is the button "+text, `[...(document.querySelector('dialog') ?? document).querySelectorAll('button:enabled')]
+		.some(e => e.innerText.trim() === `+quoted(text)+` && !e.focus())`)
+	p.press("Enter")
+}
+
+func (p *page) waitForFocus(text string) {
+	p.t.Helper()
+	p.waitUntil(text+" has the focus", "!document.querySelector('dialog') && document.activeElement.innerText.trim() === "+quoted(text))
+}
+
 // fill types into the field with the given label.
 func (p *page) fill(label, text string) {
 	p.t.Helper()

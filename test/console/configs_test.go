@@ -38,7 +38,7 @@ func TestConfigs(t *testing.T) {
 	p.click("Create configuration")
 	p.fill("Data ID", "my orders.yaml")
 	p.click("Continue")
-	p.waitUntil("the dialog rejects the name", "document.querySelector('dialog .error')?.innerText.includes('invalid dataId')")
+	p.waitUntil("the dialog rejects the name", "document.querySelector('dialog .error')?.innerText.includes('This is not valid: my orders.yaml')")
 	p.fill("Data ID", "orders.yaml")
 	p.fill("Group", "SHOP")
 	p.click("Continue")

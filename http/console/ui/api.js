@@ -14,12 +14,12 @@ export class UserError extends Error {
 
 export const staleError = () => Object.assign(new UserError(t('Someone else changed this configuration in the meantime. Cancel, review it and try again.')), { stale: true })
 
-const withDoubt = message => `${message} ${t('The request may or may not have been executed. Check the result before you try again.')}`
+export const doubt = () => t('The request may or may not have been executed. Check the result before you try again.')
 
 // notResponding returns the error for a request without a response. A write may have arrived all the same.
 export function notResponding(writes = false) {
   const message = t('This node did not respond. Check that it is running and reachable.')
-  return Object.assign(new UserError(writes ? withDoubt(message) : message), { noResponse: true, inDoubt: writes })
+  return Object.assign(new UserError(writes ? `${message} ${doubt()}` : message), { noResponse: true, inDoubt: writes })
 }
 
 export const sessionEndedError = () => new UserError(t('Your session has expired. Log in again.'))

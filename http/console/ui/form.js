@@ -3,7 +3,7 @@ import { createRef } from './vendor/preact.js'
 import { refresh } from './router.js'
 import { html, render, Component, ErrorMessage } from './ui.js'
 import { t } from './i18n.js'
-import { reported, UserError } from './api.js'
+import { doubt, reported, UserError } from './api.js'
 import { perform, cancelActions } from './actions.js'
 import { NamespaceLine } from './namespace.js'
 
@@ -122,7 +122,7 @@ export class ActionButton extends Component {
   componentWillUnmount() { removeEventListener('recovered', this.forgetSilence) }
   forgetSilence = () => {
     const { error } = this.state
-    if (error?.noResponse && !error.inDoubt) this.setState({ error: null })
+    if (error?.noResponse) this.setState({ error: error.inDoubt && new UserError(doubt()) })
   }
   run = async () => {
     if (this.state.busy) return

@@ -38,6 +38,7 @@ const overdueAfter = 4000
 // That time is counted in ticks, so that a busy browser is not taken for a node that hangs.
 const tick = 250
 
+// The window gets the event recovered when a page is no longer stale.
 const isStale = () => Boolean(rendered.failure || rendered.overdue)
 
 async function load() {
@@ -120,6 +121,7 @@ const Menu = ({ current }) => html`<nav aria-label=${t('Menu')}>${menu.map(({ la
 
 async function leave() {
   const { sso, idTokenHint } = session() ?? {}
+  cancelRunning()
   logOut()
   sessionStorage.clear()
   if (sso) await endSSO(idTokenHint)
