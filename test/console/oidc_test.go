@@ -175,7 +175,7 @@ func TestOIDC(t *testing.T) {
 	admin.click("Save")
 	admin.waitForNoDialog()
 	admin.click("Add permission")
-	admin.fill("Role", "dev")
+	admin.choose("Role", "dev")
 	admin.click("Save")
 	admin.waitForNoDialog()
 	for node := range s.nodes {

@@ -1,7 +1,7 @@
 // Users, roles and permissions on one page. A single form creates a user with a role and a permission.
 import { html, Badge, Empty } from './ui.js'
 import { PagedTable } from './paging.js'
-import { openDialog } from './form.js'
+import { openDialog, ActionButton } from './form.js'
 import { t } from './i18n.js'
 import { get, send, UserError } from './api.js'
 import { covers } from './access.js'
@@ -38,7 +38,7 @@ export function view({ userList, bindings, grants }) {
         <button onClick=${() => removeUser(u)}>${t('Delete')}</button></div>` },
     ]} />
     <h2>${t('Permissions')}</h2>
-    <p><button onClick=${() => addPermission(bindings)}>${t('Add permission')}</button></p>
+    <p><${ActionButton} run=${addPermission}>${t('Add permission')}<//></p>
     <p class="muted">${t('{role} has all permissions.', { role: admin })}</p>
     ${grants.length > 0 && html`<${PagedTable} param="permissions" label=${t('Permissions')} rows=${grants} name=${p => p.role + p.resource + p.action} columns=${[
       { head: t('Role'), cell: p => p.role },
@@ -127,8 +127,8 @@ const unbindRole = ({ username, role }) => openDialog({
   run: () => send('DELETE', roles, { username, role }),
 })
 
-function addPermission(bindings) {
-  const title = t('Add permission'), names = rolesIn(bindings)
+async function addPermission() {
+  const title = t('Add permission'), names = rolesIn(await getAll(roles)) // the page may lack a role that was just bound
   if (names.length === 0) return openDialog({ title, text: t('A permission belongs to a role. Bind a role to a user first.') })
   const options = [{ value: '', label: t('Choose a role') }, ...names.map(role => ({ value: role, label: role }))]
   openDialog({ title, action: t('Save'), fields: permissionFields(options), run: grant })
