@@ -120,11 +120,9 @@ const keepField = () => ({
     .map(([seconds, label]) => ({ value: String(seconds), label })),
 })
 
-function keepNote(host, { keep }) {
+function keepNote({ keep }) {
   if (!keep) return t('An instance that is stopped for over 60 s (by default) comes back online.')
-  const covered = host.coversNewPorts
-    ? t('For that long from now, whatever this host registers in these services is offline too, on any port.')
-    : t('For that long from now, whatever registers at these addresses is offline too.')
+  const covered = t('For that long from now, whatever this host registers in these services is offline too, on any port.')
   return `${covered} ${t('If nobody will bring the host online, choose 1 minute: a new instance may reuse its address.')}`
 }
 
@@ -140,7 +138,7 @@ function Plan({ action, host, choice }) {
     ${skipped.length > 0 && section(skipped, n => t('Instances to skip: {n}', { n }))}
     ${denied.length > 0 && section(denied, n => t('Unchanged, because you may not write them: {n}', { n }))}
     <p class="muted">${action.note}${' '}
-      ${action.keeps && !host.in1xMode && keepNote(host, choice)}${' '}
+      ${action.keeps && !host.in1xMode && keepNote(choice)}${' '}
       ${host.filtered && t('Services that you may not read are neither listed nor changed.')}</p>
     ${host.in1xMode && action.noteIn1xMode && html`<p class="note">${action.noteIn1xMode}</p>`}
     ${host.staleNodes && html`<p class="note">

@@ -81,7 +81,6 @@ export default {
   'Saving stops the rollout that is under way. Its canaries get their previous content back.': '保存将停止进行中的分批发布，金丝雀客户端会恢复为之前的内容。',
   'Services that the host registers later are not covered.': '该主机之后注册的服务不受影响。',
   'Sort by': '排序',
-  'For that long from now, whatever registers at these addresses is offline too.': '从现在起的这段时间内，注册到这些地址的任何实例都处于下线状态。',
   'Someone else changed a configuration after the preview, so nothing was written. Review the new preview.': '预览之后有人修改了配置，因此未写入任何内容。请确认新的预览。',
   'Someone else changed a configuration after the preview. Only {n} were written, as previewed. Review the rest.': '预览之后有人修改了配置。仅按预览写入了 {n} 个，请重新确认其余配置。',
   'Start {node} without nactor.as-version or --as-version. Its home is {home}.': '去掉 nactor.as-version 或 --as-version 后启动 {node}。它的主目录是 {home}。',
