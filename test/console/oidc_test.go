@@ -87,7 +87,7 @@ func startSSO(t *testing.T) *sso {
 	s.proxy = proxy.Listener.Addr().String()
 	var args []string
 	for _, setting := range []string{
-		"nacos.core.auth.enabled=true", "nacos.core.auth.plugin.nacos.token.secret.key=" + tokenKey,
+		proctest.ClusterKey, "nacos.core.auth.enabled=true", "nacos.core.auth.plugin.nacos.token.secret.key=" + tokenKey,
 		"nactor.auth.admin-password=correct horse",
 		"nacos.core.auth.system.type=oidc", "nacos.core.auth.plugin.oidc.issuer-uri=http://" + s.provider,
 		"nacos.core.auth.plugin.oidc.client-id=nactor", "nacos.core.auth.plugin.oidc.client-secret=se:cr+et",
