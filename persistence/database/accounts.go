@@ -57,6 +57,27 @@ func (a accounts) write(ctx context.Context, batch auth.Batch) error {
 	})
 }
 
+// saveKeptAccounts writes the accounts back that only the local copy has, and reports whether it has any.
+func (s *Store) saveKeptAccounts(ctx context.Context) (bool, error) {
+	if !s.keepUsers.Load() {
+		return false, nil
+	}
+	kept := s.lists.Load().Accounts
+	if err := s.transact(ctx, s.opt.QueryTimeout, sql.LevelSerializable, func(q session) error {
+		current, err := q.accounts()
+		if err != nil || len(current.Users) > 0 {
+			return err
+		}
+		if err := q.replaceAccounts(current, kept); err != nil {
+			return err
+		}
+		return q.replaceBindings(current.Bindings, kept.Bindings)
+	}); err != nil {
+		return false, err
+	}
+	return true, s.refreshAfterWrite(ctx, nil, true)
+}
+
 var accountColumns = []column{
 	{"users", "username"}, {"users", "password"},
 	{"roles", "username"}, {"roles", "role"},

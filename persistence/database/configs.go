@@ -48,9 +48,9 @@ const timeoutPerConfig = 5 * time.Millisecond
 
 // Change implements [configs.Store].
 func (c configStore) Change(ctx context.Context, names []configs.Name, compute func([]*configs.Config) (configs.Changes, error)) error {
-	keys := make([]configs.Key, len(names))
-	for i, n := range names {
-		keys[i] = n.Key // refresh even if nothing changes: the local copy may be stale
+	keys := map[configs.Key]bool{} // as in refreshRound
+	for _, n := range names {
+		keys[n.Key] = false // refresh even if nothing changes: the local copy may be stale
 	}
 	timeout := c.store.opt.QueryTimeout + time.Duration(len(names))*timeoutPerConfig
 	err := c.store.transact(ctx, timeout, sql.LevelReadCommitted, func(q session) error {
@@ -73,10 +73,10 @@ func (c configStore) Change(ctx context.Context, names []configs.Name, compute f
 			return err
 		}
 		for _, n := range changes.Remove {
-			keys = append(keys, n.Key)
+			keys[n.Key] = keys[n.Key] || n.Variant == configs.Main
 		}
 		for _, w := range changes.Write {
-			keys = append(keys, w.Key)
+			keys[w.Key] = false
 		}
 		if err := c.store.announce(q, changes.Repeated, current); err != nil {
 			return err
@@ -88,7 +88,7 @@ func (c configStore) Change(ctx context.Context, names []configs.Name, compute f
 	})
 	if err != nil {
 		if errors.Is(err, configs.ErrStale) { // the client may have its MD5 from a stale copy
-			c.store.enqueue(keySet(keys, false), false)
+			c.store.enqueue(keys, false)
 			c.store.refreshRequested.Send()
 		}
 		return err

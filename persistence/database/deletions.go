@@ -74,15 +74,25 @@ func (q session) confirmDeletions(keys []configs.Key, found map[configs.Name]*co
 }
 
 // deleteVanished adds the history entries for removed configs that only the local copies have, so that
-// the other nodes remove them too.
+// the other nodes remove them too. Another node may just have added the entry.
 func (s *Store) deleteVanished(q session, removed []configs.Name, current map[configs.Name]*configs.Config) error {
 	for _, n := range removed {
-		if n.Variant != configs.Main || current[n] != nil || !s.index.hasVanished(n.Key) {
+		if n.Variant != configs.Main || current[n] != nil {
 			continue
 		}
 		cached, err := s.copy.Get(n)
 		if err != nil {
 			return err
+		}
+		if cached == nil {
+			continue
+		}
+		last, err := q.lastChanges([]configs.Key{n.Key})
+		if err != nil {
+			return err
+		}
+		if last[n].deletion {
+			continue
 		}
 		for _, p := range configs.Remove(n, cached, time.Now().UnixMilli(), configs.Author{}).History {
 			if err := q.insertHistory(p); err != nil {

@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"nactor/internal/auth/access"
+	"nactor/internal/backup"
+	backupserver "nactor/internal/backup/server"
 	"nactor/internal/configs"
 	"nactor/internal/configs/center"
 	"nactor/persistence/database"
@@ -89,6 +92,12 @@ func testWiped(t *testing.T, server *databasetest.Server) {
 		await(t, s, "the loss is reported", func() bool { return s.Status() == database.Status{Vanished: 3} })
 	}
 	publish(t, s, "new", "1")
+	change(t, s, configs.Name{Key: name("c1").Key, Variant: configs.Beta}, func(*configs.Config) (configs.Changes, error) {
+		return configs.Changes{Remove: []configs.Name{{Key: name("c1").Key, Variant: configs.Beta}}}, nil
+	})
+	if get(t, s, "c1") == nil {
+		t.Fatal("stopping a gray release has deleted its config")
+	}
 	removeConfig(t, other, "c2")
 	await(t, s, "a kept config is deleted through another node", func() bool { return get(t, s, "c2") == nil })
 	for _, when := range []string{"later", "after a restart"} {
@@ -109,6 +118,79 @@ func testWiped(t *testing.T, server *databasetest.Server) {
 		t.Fatal(err)
 	}
 	wantAnnounced(t, s, "after a reload", "c0 c1 c2 new", "c0 c1 c2")
+}
+
+// testBackupIntoWiped checks that restoring a backup writes what only the local copy still has.
+func testBackupIntoWiped(t *testing.T, server *databasetest.Server) {
+	d := server.Create(t, "backup_into_wiped")
+	s, stop := open(t, options(t, d))
+	defer stop()
+	createUser(t, s, "admin", true)
+	for dataID := range strings.FieldsSeq("same newer overwritten") {
+		publish(t, s, dataID, "cached")
+	}
+	d.Exec(t, "DELETE FROM users", "DELETE FROM roles", "DELETE FROM his_config_info", "DELETE FROM config_info")
+	await(t, s, "the loss is reported", func() bool { return s.Status() == database.Status{Vanished: 4} })
+
+	shared := database.Shared{Store: s, ConfigsChanged: func([]configs.Name) {}, AccountsChanged: func() {}}
+	service, err := center.New(center.Config{Store: shared.Configurations()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	to := backupserver.Server{Configs: service, Access: access.New(access.Config{Store: shared.Accounts()})}
+	config := func(dataID, content string) *backup.Object {
+		c := backup.ConfigOf(get(t, s, dataID))
+		c.Content = content
+		return &backup.Object{Config: c}
+	}
+	const otherHash = "$2a$10$Jx/NwLUG4Ua6.6R/sfQwYuGOEK9XZbDgWdVsemTPF.dhWmXNp.kpO"
+	const rows = "SELECT (SELECT COUNT(*) FROM config_info) + (SELECT COUNT(*) FROM users) + (SELECT COUNT(*) FROM roles)"
+	for _, dryRun := range []bool{true, false} {
+		for _, tt := range []struct {
+			object             *backup.Object
+			overwrite, differs bool
+		}{
+			{object: &backup.Object{User: &backup.User{Name: "admin", Hash: otherHash}}, differs: true},
+			{object: config("same", "cached")},
+			{object: config("newer", "backup"), differs: true},
+			{object: config("overwritten", "backup"), overwrite: true},
+		} {
+			result, err := to.Put(t.Context(), tt.object, backupserver.PutOptions{Overwrite: tt.overwrite, DryRun: dryRun})
+			if err != nil || (len(result.Differs) > 0) != tt.differs {
+				t.Errorf("%s: %+v, %v", tt.object.ID(), result, err)
+			}
+		}
+		if got, want := d.QueryString(t, rows), map[bool]string{true: "0", false: "5"}[dryRun]; got != want {
+			t.Fatalf("dry run %t: the database has %s rows, want %s", dryRun, got, want)
+		}
+	}
+	await(t, s, "nothing is missing", func() bool { return s.Status() == database.Status{} })
+	if newer, overwritten := get(t, s, "newer").Content, get(t, s, "overwritten").Content; newer != "cached" || overwritten != "backup" {
+		t.Errorf("the contents are %q and %q", newer, overwritten)
+	}
+}
+
+// testDeletedTwice checks that deleting a config whose row is already gone reaches the other nodes, and
+// leaves one history entry.
+func testDeletedTwice(t *testing.T, server *databasetest.Server) {
+	d := server.Create(t, "deleted_twice")
+	s, stop := open(t, options(t, d))
+	defer stop()
+	publish(t, s, "by-sql", "1")
+	publish(t, s, "by-api", "1")
+	idle, err := database.Open(t.Context(), options(t, d)) // it does not poll
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer idle.Close()
+	removeConfig(t, s, "by-api")
+	d.Exec(t, "DELETE FROM config_info WHERE data_id = 'by-sql'")
+	for dataID := range strings.FieldsSeq("by-api by-sql") {
+		removeConfig(t, idle, dataID)
+		if n := d.QueryString(t, "SELECT COUNT(*) FROM his_config_info WHERE op_type = 'D' AND data_id = '"+dataID+"'"); n != "1" {
+			t.Errorf("%s has %s deletions in the history", dataID, n)
+		}
+	}
 }
 
 // testLostConfigs checks that a config which another database lacks does not count as deleted.

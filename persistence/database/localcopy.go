@@ -113,8 +113,8 @@ func (s *Store) complete(ctx context.Context, r *refreshRound) error {
 }
 
 // refreshAfterWrite reloads what a transaction wrote, so that this node reads its own writes.
-func (s *Store) refreshAfterWrite(ctx context.Context, keys []configs.Key, lists bool) error {
-	if err := s.refresh(ctx, keySet(keys, true), lists); err != nil {
+func (s *Store) refreshAfterWrite(ctx context.Context, keys map[configs.Key]bool, lists bool) error {
+	if err := s.refresh(ctx, keys, lists); err != nil {
 		return errdefs.Unavailable("the change was committed to the database, but is not visible on this node yet: %w", classify(err))
 	}
 	return nil

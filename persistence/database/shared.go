@@ -51,6 +51,18 @@ type sharedConfigs struct {
 // LocalCopy returns the local copy, whose history says which configs were deleted; see deletions.go.
 func (s sharedConfigs) LocalCopy() configs.Store { return s.shared.Store.copy }
 
+// HasVanished reports whether a config is still served although its row is gone.
+func (s sharedConfigs) HasVanished(k configs.Key) bool { return s.shared.Store.index.hasVanished(k) }
+
+// SaveVanishedAccounts writes the accounts back that are still served although their rows are gone.
+func (s sharedConfigs) SaveVanishedAccounts(ctx context.Context) error {
+	saved, err := s.shared.Store.saveKeptAccounts(ctx)
+	if saved {
+		s.shared.AccountsChanged()
+	}
+	return err
+}
+
 // Change implements [configs.Store].
 func (s sharedConfigs) Change(
 	ctx context.Context, names []configs.Name, change func([]*configs.Config) (configs.Changes, error),

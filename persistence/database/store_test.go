@@ -41,6 +41,7 @@ func testPlatform(t *testing.T, platform string) {
 			"public rows": testPublicRows, "public writes": testPublicWrites, "stays hidden": testStaysHidden,
 			"republished": testRepublished, "deleted by Nacos 3.3": testDeletedByNacos33, "half copied": testHalfCopied,
 			"known deletions": testKnownDeletions, "wiped": testWiped, "lost configs": testLostConfigs, "identity": testIdentity,
+			"backup into wiped": testBackupIntoWiped, "deleted twice": testDeletedTwice,
 			"Nacos 3.3": testNacos33, "repairs": testRepairs,
 			"polling": testPolling, "late entry": testLateEntry, "administrators": testAdministrators, "bindings": testBindings,
 			"many account changes": testManyAccountChanges, "rejection in a batch": testRejectionInABatch,

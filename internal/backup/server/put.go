@@ -32,6 +32,12 @@ type PutOptions struct {
 // one of kind [errdefs.KindUnavailable] may be retried.
 func (s *Server) Put(ctx context.Context, o *backup.Object, opts PutOptions) (backup.Result, error) {
 	p := restorer{Server: s, ctx: context.WithValue(ctx, restoringKey{}, opts), PutOptions: opts}
+	// All accounts at once: the first new row would end the others, including the caller's.
+	if isAccount := o.Kind() == backup.Users || o.Kind() == backup.Permissions; isAccount && !opts.DryRun {
+		if err := s.Configs.SaveVanishedAccounts(p.ctx); err != nil {
+			return p.result, err
+		}
+	}
 	var err error
 	switch o.Kind() {
 	case backup.Namespaces:
@@ -214,27 +220,37 @@ func (p *restorer) config(c *backup.Config) error {
 	}
 	want.Created = p.grayStart(c, current)
 	if current == nil {
-		if p.WithHistory { // an existing history ends with the deletion, so it must record the re-creation
-			_, entries, err := p.Configs.FullHistory(want.Key, 0, 1)
-			if err != nil {
-				return err
-			}
-			want.Restored = entries == 0
-		}
-		return p.write(backup.Created, func() error { return p.Configs.Publish(p.ctx, want) })
+		return p.createConfig(want)
 	}
 	changes, err := want.Apply(current, 0)
-	if err != nil || len(changes.Write) == 0 {
+	if err != nil {
 		return err
 	}
 	what := "the content differs"
 	if current.Content == want.Content {
 		what = "the content is the same, but the description, type, application or tags differ"
 	}
-	if !p.conflict("%s", what) {
-		return nil
+	overwrites := len(changes.Write) > 0 && p.conflict("%s", what)
+	switch {
+	case overwrites:
+		return p.write(backup.Updated, func() error { return p.Configs.Publish(p.ctx, want) })
+	case p.Configs.HasVanished(want.Name): // it stays as it is served, but needs its row again
+		served := backup.ConfigOf(current).Publish()
+		served.By = p.By
+		return p.createConfig(served)
 	}
-	return p.write(backup.Updated, func() error { return p.Configs.Publish(p.ctx, want) })
+	return nil
+}
+
+func (p *restorer) createConfig(want *configs.Publish) error {
+	if p.WithHistory { // an existing history ends with the deletion, so it must record the re-creation
+		_, entries, err := p.Configs.FullHistory(want.Key, 0, 1)
+		if err != nil {
+			return err
+		}
+		want.Restored = entries == 0
+	}
+	return p.write(backup.Created, func() error { return p.Configs.Publish(p.ctx, want) })
 }
 
 func (p *restorer) limits(want *backup.Limits) error {

@@ -44,7 +44,7 @@ func TestPutUser(t *testing.T) {
 		{"an administrator whose password is its name", backup.User{Name: "root", Hash: hash("root"), Roles: []string{auth.AdminRole}}, PutOptions{}, errdefs.KindRejected, "", false, nil},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s := &Server{Access: control}
+			s := &Server{Access: control, Configs: withConfigs(t).Configs}
 			result, err := s.Put(t.Context(), &backup.Object{User: &c.user}, c.opts)
 			if errdefs.KindOf(err) != c.kind || (err != nil) != (c.kind != 0) {
 				t.Fatalf("%v, want kind %v", err, c.kind)
@@ -75,7 +75,7 @@ func TestImportKeepsTokens(t *testing.T) {
 	now := time.Now()
 	server := func() *Server {
 		control, _ := accesstest.Control(t, func(c *access.Config) { c.Now = func() time.Time { return now } })
-		return &Server{Access: control}
+		return &Server{Access: control, Configs: withConfigs(t).Configs}
 	}
 	primary, standby := server(), server()
 	change := func(s *Server, c auth.Change) {

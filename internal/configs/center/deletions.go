@@ -14,13 +14,6 @@ import (
 // is known to have been withdrawn: deleted, or left by its gray release. This node has either seen that
 // happen, or reads it in the history.
 
-// copyingStore is a store that serves a local copy of a database. A config can also leave that copy
-// because the database was replaced, so only the copy's history says what was withdrawn.
-type copyingStore interface {
-	// LocalCopy returns the copy. Its history is on this node, and has only how configs came to be missing.
-	LocalCopy() configs.Store
-}
-
 // md5Length tells the MD5 of a copy from a placeholder, such as "null", whose client has no copy to lose.
 const md5Length = 32
 

@@ -1,6 +1,7 @@
 package center
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -44,7 +45,9 @@ func TestEmptyStoreAnnouncesNoDeletion(t *testing.T) {
 // copiedStore is its own local copy.
 type copiedStore struct{ configstest.Memory }
 
-func (s *copiedStore) LocalCopy() configs.Store { return s }
+func (s *copiedStore) LocalCopy() configs.Store                   { return s }
+func (s *copiedStore) HasVanished(configs.Key) bool               { return false }
+func (s *copiedStore) SaveVanishedAccounts(context.Context) error { return nil }
 
 func TestLossOfACopyIsNoDeletion(t *testing.T) {
 	s := start(t, &copiedStore{})
