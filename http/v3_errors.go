@@ -72,7 +72,8 @@ func (r *request) setSwitchV3() error {
 	if r.err != nil || errdefs.KindOf(err) != errdefs.KindInvalid {
 		return err
 	}
-	if r.blankIsMissing("entry", "value"); r.err != nil {
+	r.blankIsMissing("entry", "value")
+	if r.err != nil {
 		return r.err
 	}
 	return &errdefs.Error{Kind: errdefs.KindInternal, Message: err.Error()}
