@@ -49,6 +49,9 @@ func (s *Service) announce(old, r Record) {
 			origin.User = r.Reason.User
 		}
 	}
+	if kind == events.RolloutRejected && r.isProposer(origin.User) {
+		details.Params["withdrawn"] = "true"
+	}
 	if r.Plan != nil {
 		details.Params["step"] = strconv.Itoa(r.Step)
 		details.Params["steps"] = strconv.Itoa(len(r.Plan.Steps))

@@ -2,9 +2,11 @@ package rollout
 
 import (
 	"log/slog"
+	"strings"
 	"testing"
 
 	"nactor/internal/events/eventstest"
+	"nactor/internal/events/sentence"
 )
 
 func TestEventsNameOnlyWhoActed(t *testing.T) {
@@ -27,6 +29,22 @@ func TestEventsNameOnlyWhoActed(t *testing.T) {
 		s.announce(c.old, c.next)
 		if got := eventstest.Recorded(t, s.cfg.Events); len(got) != 1 || got[0].User != c.user {
 			t.Errorf("%s: got %+v, want the user %q", name, got, c.user)
+		}
+	}
+}
+
+func TestAuthorWithdrawsProposal(t *testing.T) {
+	for user, want := range map[string]string{"ann": "was withdrawn: withdrawn by ann", "bob": "was rejected: rejected by bob"} {
+		var old Record
+		old.State, old.Proposer = Proposed, "ann"
+		next := old
+		if err := next.apply(Reject, Account{Name: user}, ""); err != nil {
+			t.Fatal(err)
+		}
+		s := &Service{cfg: Config{Events: eventstest.Recorder(t), Logger: slog.New(slog.DiscardHandler)}}
+		s.announce(old, next)
+		if got := sentence.Of(eventstest.Recorded(t, s.cfg.Events)[0]); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -62,12 +62,18 @@ func (r *Record) apply(c Command, by Account, comment string) error {
 		r.Owner = by
 		r.withdraw(Aborted, reason)
 	case c == Reject && r.State == Proposed:
+		if r.isProposer(by.Name) {
+			reason = byOperator("withdrawn", by, comment)
+		}
 		r.end(Rejected, reason)
 	case !slices.Contains(commands[c].reached, r.State):
 		return wrongState(r, commands[c].done)
 	}
 	return nil
 }
+
+// isProposer reports whether a user is the proposal's author, whose rejection is a withdrawal.
+func (r *Record) isProposer(user string) bool { return user != "" && user == r.Proposer }
 
 func wrongState(r *Record, done string) *Reason {
 	return Reason{Code: WrongState, State: r.State}.say("%s cannot be %s: its state is %s", r.ID, done, r.State)

@@ -27,6 +27,7 @@ export default {
   'A permission was removed.': '删除了权限。',
   'A proposal for {what} was published.': '{what} 的变更申请已发布。',
   'A proposal for {what} was rejected or withdrawn.': '{what} 的变更申请已被驳回或撤回。',
+  'A proposal for {what} was withdrawn.': '{what} 的变更申请已撤回。',
   'A request failed with status {status}: {request}': '请求失败，状态码 {status}：{request}',
   'A request was denied: {request}': '请求被拒绝：{request}',
   'A role was bound.': '绑定了角色。',

@@ -199,6 +199,9 @@ func configChange(e events.Event, verb string) string {
 }
 
 func rollout(e events.Event, verb string) string {
+	if e.Params["withdrawn"] != "" {
+		verb = "was withdrawn"
+	}
 	text := "rollout " + optional("%s ", e.Params["id"]) + verb
 	if e.Params["code"] != "operator" { // such a reason names the user
 		text += caller(e)
