@@ -69,3 +69,30 @@ func TestEditsAreNotLost(t *testing.T) {
 	p.click("Save")
 	p.waitForText("a, b, c")
 }
+
+// What the user has not edited is saved as it was.
+func TestUntouchedTextIsKept(t *testing.T) {
+	t.Parallel()
+	b := startBrowser(t)
+	s := proctest.Start(t, t.TempDir())
+	mustSend(t, s.Addr, "POST", "/v1/cs/configs?group=SHOP&dataId=orders.yaml&type=text&content=%s&config_tags=%s",
+		url.QueryEscape("a\rb\nc\nd"), url.QueryEscape("x、y"))
+	p := b.open(s.Addr, "#/configs?tag="+url.QueryEscape("x、y"))
+	p.click("orders.yaml")
+	p.click("Edit details")
+	p.fill("Tags", "x、y,z，w")
+	p.click("Save")
+	p.waitForText("x、y, z, w")
+
+	// Without the b, the CR and the LF read as one line ending.
+	p.waitUntil("the editor is shown", inEditors(".cm-content")+".length > 0")
+	p.eval(`import('./console/vendor/codemirror.js').then(({ EditorView }) => {
+		const view = EditorView.findFromDOM(` + inEditors(".cm-content") + `[0])
+		view.dispatch({ changes: { from: 2, to: 3 } })
+		view.dispatch({ changes: { from: 0, insert: '#' } })
+		return true
+	})`)
+	p.click("Publish…")
+	p.click("Publish")
+	awaitContent(t, s.Addr, "#a\r\nc\nd")
+}

@@ -52,26 +52,31 @@ const common = label => [
   EditorState.phrases.of(phrases), EditorView.contentAttributes.of({ 'aria-label': label, tabindex: '0' }),
 ]
 
-// editedText returns the text after an update. Lines keep their endings, and new lines end as the first line does.
-function editedText(text, { changes, startState: { doc: before }, state: { doc: after } }) {
-  const old = endingsOf(text), parts = []
+// editedEndings returns the line endings after an update. Lines keep theirs, and new lines end as the first line does.
+function editedEndings(old, { changes, startState: { doc: before } }) {
+  const parts = []
   let kept = 0
   changes.iterChanges((from, to, _from, _to, inserted) => {
     parts.push(old.slice(kept, before.lineAt(from).number - 1), Array(inserted.lines - 1).fill(old[0] ?? '\n'))
     kept = before.lineAt(to).number - 1
   })
-  const endings = [...parts, old.slice(kept)].flat()
-  return after.toJSON().map((line, i) => line + (endings[i] ?? '')).join('')
+  return [...parts, old.slice(kept)].flat()
 }
 
 // createEditor returns an editor. Its update method takes the props of Editor.
 export function createEditor(root, { label }) {
   const mode = new cm.Compartment(), undo = new cm.Compartment()
   let props = {}, text = '', updating = false
+  let endings = [] // The text cannot tell them: there, a CR and the LF of an empty line read as one.
+  const edited = update => {
+    endings = editedEndings(endings, update)
+    text = update.state.doc.toJSON().map((line, i) => line + (endings[i] ?? '')).join('')
+    props.change(text)
+  }
   const view = new EditorView({ root, parent: root, extensions: [
     common(label), mode.of([]), undo.of(cm.history()), cm.foldGutter(), cm.lintGutter(), cm.highlightActiveLineGutter(), cm.indentOnInput(), cm.bracketMatching(), cm.search({ top: true }),
     cm.keymap.of([...cm.defaultKeymap, ...cm.searchKeymap, ...cm.historyKeymap, { key: 'Mod-z', run: () => props.undo?.() }, ...cm.foldKeymap, cm.indentWithTab]),
-    EditorView.updateListener.of(update => update.docChanged && !updating && props.change(text = editedText(text, update))),
+    EditorView.updateListener.of(update => update.docChanged && !updating && edited(update)),
   ] })
   const lineAt = number => view.state.doc.line(Math.min(number, view.state.doc.lines))
   return {
@@ -80,6 +85,7 @@ export function createEditor(root, { label }) {
       props = next
       if (next.value !== text) {
         text = next.value
+        endings = endingsOf(text)
         updating = true
         // The edits of the previous text do not apply to this one, so the undo history starts anew.
         view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text }, effects: undo.reconfigure([]) })

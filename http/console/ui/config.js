@@ -152,7 +152,7 @@ function editDetails(key, current, releases) {
       },
       values => {
         const { content, encryptedDataKey } = current
-        const params = { ...key, content, encryptedDataKey, ...values, config_tags: tagList(values.config_tags) }
+        const params = { ...key, content, encryptedDataKey, ...values, config_tags: tagList(values.config_tags, current.configTags) }
         return send('POST', path, params, { headers: ifUnchanged(current) })
       },
     ),

@@ -12,7 +12,7 @@ import { exportConfigs, importConfigs } from './archive.js'
 import { author } from './history.js'
 import { namespaceLabel, findElsewhere, Elsewhere } from './namespace.js'
 import { clone, cloneTargets } from './clone.js'
-import { tagList } from './details.js'
+import { searchedTags } from './details.js'
 
 const size = 20
 
@@ -25,7 +25,7 @@ const contains = text => text ? `*${text}*` : ''
 
 function searchParams(query) {
   const { q, group, tag = '', app = '', text } = trimmed(query)
-  return { dataId: contains(q), group: contains(group), config_tags: tagList(tag), appName: app, config_detail: contains(text) }
+  return { dataId: contains(q), group: contains(group), config_tags: searchedTags(tag), appName: app, config_detail: contains(text) }
 }
 
 const search = (query, params, signal) => get(path, {

@@ -13,8 +13,15 @@ const details = () => [
   { param: 'schema', label: 'schema' },
 ]
 
-// tagList returns typed tags as the server splits them. It knows no Chinese commas.
-export const tagList = typed => typed.replace(/\s*[，、]\s*/g, ',')
+// tagList returns typed tags as the server splits them. It knows no Chinese commas, so a stored tag may contain
+// them. Such a tag is kept whole.
+export function tagList(typed, stored) {
+  const kept = new Set(stored?.split(','))
+  return typed.split(',').map(tag => kept.has(tag.trim()) ? tag : tag.replace(/\s*[，、]\s*/g, ',')).join()
+}
+
+// searchedTags returns the tags that typed tags may stand for.
+export const searchedTags = typed => [...new Set([tagList(typed), typed])].join()
 
 // ChangedDetails is the short form of DetailChanges. It takes the server's list of {name, old, new}.
 export const ChangedDetails = ({ list }) => html`<ul class="details">${list.map(change => html`
