@@ -8,10 +8,15 @@ let running = null // the actions that overlap in time are canceled together
 
 // perform runs an action. It resolves to false if the action was canceled.
 export async function perform(run) {
-  const group = running ??= { actions: 0, requests: 0, wrote: false, controller: new AbortController(), canceled: Promise.withResolvers() }
+  const group = running ??= { actions: 0, requests: 0, wrote: false, controller: new AbortController() }
+  const canceled = new Promise(resolve => group.controller.signal.addEventListener('abort', () => resolve(false)))
+  const finish = async () => {
+    await run()
+    return true
+  }
   group.actions++
   try {
-    return await Promise.race([Promise.try(run).then(() => true), group.canceled.promise])
+    return await Promise.race([finish(), canceled])
   } finally {
     if (--group.actions === 0 && running === group) running = null
   }
@@ -36,9 +41,8 @@ export async function asPartOfAction(request, writes) {
 // no request have done their work, and are left to finish.
 export function cancelActions() {
   if (!running?.requests) return false
-  const { controller, canceled, wrote } = running
+  const { controller, wrote } = running
   running = null
   controller.abort()
-  canceled.resolve(false)
   return wrote
 }

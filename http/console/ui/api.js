@@ -98,15 +98,18 @@ const sizeOf = (body = '') => new Blob(body instanceof FormData ? [...body.value
 
 // exchange returns a response and its body, as a Blob. A download may take any time while data keeps arriving.
 async function exchange(path, init, signal, patience) {
-  const silence = new AbortController()
+  const controller = new AbortController()
+  const abort = () => controller.abort()
+  if (signal?.aborted) abort()
+  signal?.addEventListener('abort', abort)
   let timer
   const expectWithin = ms => {
     clearTimeout(timer)
-    timer = setTimeout(() => silence.abort(), ms)
+    timer = setTimeout(abort, ms)
   }
   try {
     expectWithin(patience + uploadTime(sizeOf(init.body)))
-    const response = await fetch(path, { ...init, signal: AbortSignal.any([silence.signal, signal].filter(Boolean)) })
+    const response = await fetch(path, { ...init, signal: controller.signal })
     const reader = response.body?.getReader(), chunks = []
     while (reader) {
       expectWithin(timeout)
@@ -117,6 +120,7 @@ async function exchange(path, init, signal, patience) {
     return { response, body: new Blob(chunks, { type: response.headers.get('Content-Type') ?? '' }) }
   } finally {
     clearTimeout(timer)
+    signal?.removeEventListener('abort', abort)
   }
 }
 
