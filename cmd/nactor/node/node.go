@@ -32,7 +32,7 @@ type Options struct {
 	// Listening, if set, is called with the HTTP port as soon as that is open.
 	Listening func(port int)
 	// Serving, if set, is called when the HTTP server is up, which may be before the node is
-	// ready. An error is only a warning, so that the node starts on a full disk.
+	// ready. An error aborts the start.
 	Serving func(addr string) error
 	// Print, if set, shows the operator a line that is also logged.
 	Print func(text string)

@@ -150,7 +150,7 @@ func (n *Node) becomeReady(ctx context.Context) error {
 	}
 	if n.opts.Serving != nil {
 		if err := n.opts.Serving(n.Addr()); err != nil {
-			n.warn(err.Error())
+			return err
 		}
 	}
 	if err := n.awaitAccounts(ctx); err != nil {

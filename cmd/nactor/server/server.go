@@ -195,9 +195,12 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 	} else {
 		banner(cfg.Port)
 	}
+	warn := func(text string) {
+		logs.Main.Warn(text)
+		fmt.Fprintln(stdout, "Warning:", text)
+	}
 	for _, w := range cfg.Warnings {
-		logs.Main.Warn(w)
-		fmt.Fprintln(stdout, "Warning:", w)
+		warn(w)
 	}
 	signals, stop := stopSignals()
 	defer stop()
@@ -207,6 +210,12 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 	log := func(text string) {
 		logs.Main.Info(text)
 		fmt.Fprintln(stdout, text)
+	}
+	serving := func(addr string) error {
+		if err := home.WriteAddr(addr); err != nil { // a full disk must not prevent the start
+			warn(err.Error())
+		}
+		return nil
 	}
 	var replacement *raftpeers.Replacement
 	if replace {
@@ -219,7 +228,7 @@ func runServer(ctx context.Context, program Program, o settings.Options, replace
 				return nil, err
 			}
 			return startNode(ctx, node.Options{
-				Config: cfg, Logs: logs, Replace: replacement, Serving: home.WriteAddr, ShortOfCPU: shortOfCPU.Store,
+				Config: cfg, Logs: logs, Replace: replacement, Serving: serving, ShortOfCPU: shortOfCPU.Store,
 				Version: program.Version, Commit: program.Commit, Listening: listening,
 				Print: func(text string) { fmt.Fprintln(stdout, text) },
 			})
