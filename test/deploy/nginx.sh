@@ -30,6 +30,15 @@ eventually nactor doctor --home "$work/1"
 eventually nactor doctor --server $proxy
 if grep -E 'rejected a raft connection|refused user' "$work"/*/logs/{naming-raft,audit}.log; then fail "doctor raised an alarm"; fi
 
+step a public client reaches neither port
+ip address add 203.0.113.77/32 dev lo
+# The gRPC port responds to the preface of HTTP/2 with its settings.
+reaches_grpc() { [ -n "$(printf 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n' | curl -s -m 2 --interface "$1" telnet://127.0.0.1:9848 | od -An)" ]; }
+reaches_grpc 127.0.0.1 || fail "a private client does not reach the gRPC port"
+if reaches_grpc 203.0.113.77; then fail "a public client reaches the gRPC port"; fi
+# The nodes would serve this probe to any address.
+rejects 403 request --interface 203.0.113.77 "$proxy/nacos/v1/console/health/liveness"
+
 beats() { for _ in 1 2 3 4 5 6; do request -o /dev/null -X PUT "$proxy/nacos/v1/ns/instance/beat?serviceName=s&ip=127.0.0.1&port=1"; done; }
 step heartbeats succeed while publications fail
 kill -KILL $database
