@@ -77,7 +77,7 @@ metadata:
     app.kubernetes.io/name: nactor
     app.kubernetes.io/instance: "nactor"
   annotations:
-    checksum/pod: "7f6e9daadf3b910057e7b5b35ef0fbbf57a9feac02484de444fb8d1256987881"
+    checksum/pod: "bd29b8ceab516050c7d821565f9afd810940df20fb461b9f176b118a33ff87a0"
 spec:
   serviceName: nactor-nodes
   replicas: 3
