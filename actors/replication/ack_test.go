@@ -41,7 +41,7 @@ func TestDelayedAcks(t *testing.T) {
 			}
 			for i := range 10 {
 				a.publish(a.owned(), i, naming.Healthy, done)
-				time.Sleep(batchDelay - time.Millisecond) // slightly less, to avoid a race with the batch timer
+				time.Sleep(batchDelay * 9 / 20) // over a round trip, and about two for each batch
 			}
 			for !a.Idle() {
 				time.Sleep(time.Millisecond)
