@@ -69,7 +69,7 @@ func (l *lab) newCluster(t *testing.T, n int) *cluster {
 	return c
 }
 
-// clusterKey is optional on loopback. Most tests do without, because each process takes long to derive it.
+// clusterKey is optional on loopback, without logins. Most tests do without, because each process takes long to derive it.
 const clusterKey = "nactor.cluster.key=the-key-of-this-cluster"
 
 func (c *cluster) configure(lines ...string) {

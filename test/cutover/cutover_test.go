@@ -114,7 +114,7 @@ func testPublicKey(c *cluster) {
 	c.java.TokenKey = auth.DecodeSecret(auth.DefaultNacosSecret)
 	c.java.Identity = [2]string{javatest.IdentityKey, javatest.IdentityValue}
 	c.token = c.java.TokenKey.Sign(auth.Claims{User: "nacos", Expires: time.Now().Add(time.Hour)})
-	c.configure("nacos.core.auth.enabled=true", "nacos.core.auth.plugin.nacos.token.secret.key="+auth.DefaultNacosSecret,
+	c.configure(clusterKey, "nacos.core.auth.enabled=true", "nacos.core.auth.plugin.nacos.token.secret.key="+auth.DefaultNacosSecret,
 		"nacos.core.auth.server.identity.key="+javatest.IdentityKey, "nacos.core.auth.server.identity.value="+javatest.IdentityValue)
 	c.start()
 	n := c.nodes[0]

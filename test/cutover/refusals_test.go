@@ -3,9 +3,11 @@
 package cutover
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"nactor/test/harness/javatest"
 	"nactor/test/harness/nacostest"
@@ -59,6 +61,21 @@ func testRefusals(c *cluster) {
 	c.run("no access to the database", func(c *cluster) {
 		c.appendLine(n, settingsFile, "db.user.0=nobody")
 		refuses(c, "Access denied")
+	})
+	c.run("a login that the settings do not show", func(c *cluster) {
+		defer c.java.Intercept(nil)
+		for path, setting := range map[string]string{"/nacos/v1/cs/configs": "nacos.core.auth.enabled", "/nacos/v3/admin/": "nacos.core.auth.admin.enabled"} {
+			c.java.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
+				denied := strings.HasPrefix(r.URL.Path, path)
+				if denied {
+					w.WriteHeader(http.StatusForbidden)
+				}
+				return denied
+			})
+			check := c.unchanged(n)
+			fail("add "+setting+"=true", c.launch(n, "replace", "--yes", "--force"))
+			check()
+		}
 	})
 	c.run("missing feature", func(c *cluster) {
 		c.send(n, `PUT /service serviceName=empty&protectThreshold=0&selector={"type":"label","expression":"CONSUMER.label.a=PROVIDER.label.a"}`)

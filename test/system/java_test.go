@@ -424,6 +424,7 @@ func TestTakesTheLeadWithAuth(t *testing.T) {
 		} {
 			a.specs[i].Args = append(a.specs[i].Args, "--set", "nacos.core.auth."+set)
 		}
+		a.specs[i].Args = append(a.specs[i].Args, "--set", proctest.ClusterKey)
 	}
 	var tokens []string // tokens from every phase must stay valid
 	check := func(when string) {
