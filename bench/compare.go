@@ -20,6 +20,7 @@ type comparison struct {
 	rows             []string
 	nodes            []int
 	starts, requests int
+	rate             float64
 	settle           time.Duration
 	bare             bool
 
@@ -37,7 +38,7 @@ type side struct {
 }
 
 // comparedRows are the values of --rows.
-var comparedRows = []string{"http-new", "http-beat", "http-repeated", "grpc-repeated", "grpc-new"}
+var comparedRows = []string{"http-new", "http-beat", "http-repeated", "grpc-repeated", "grpc-new", "grpc-config"}
 
 func compareCommand() *cobra.Command {
 	var o comparison
@@ -64,11 +65,12 @@ func compareCommand() *cobra.Command {
 	f.StringArrayVar(&o.Servers, "server", nil, "also measure a running local server at `name=host:port`; commas separate the nodes of a cluster")
 	f.IntSliceVar(&o.PIDs, "pid", nil, "process `id` of a --server; give one per address")
 	o.workspaceFlags(c)
-	f.StringSliceVar(&o.rows, "rows", comparedRows, "`requests` to measure: new and repeated registrations, and light heartbeats")
+	f.StringSliceVar(&o.rows, "rows", comparedRows, "`requests` to measure: new and repeated registrations, light heartbeats, and config writes")
 	f.IntSliceVar(&o.nodes, "nodes", []int{1, clusterSize}, "`numbers` of nodes")
 	f.IntVar(&o.starts, "starts", 5, "how often the servers are started for each row; more narrow the intervals")
 	f.IntVar(&o.Rounds, "rounds", 15, "rounds per start")
 	f.IntVar(&o.requests, "requests", 2000, "requests per round, rounded up to a multiple of the connections")
+	f.Float64Var(&o.rate, "rate", 0, "requests per second, to measure a light load; 0 for as many as the servers take")
 	f.IntVar(&o.Connections, "connections", 64, "keep-alive connections, each with one request in flight")
 	f.IntVar(&o.Services, "services", 1000, "services of ten instances for http-beat and http-repeated")
 	f.DurationVar(&o.settle, "settle", 15*time.Second, "how long to count deferred work after new registrations; grains passivate after 10s")
@@ -82,6 +84,8 @@ func (o *comparison) prepare(binaries []string) error {
 		return errors.New("--starts must be at least 2, because the intervals come from the differences between starts")
 	case min(o.Rounds, o.requests, o.Connections, o.Services, len(o.rows), len(o.nodes)) < 1 || o.settle <= 0:
 		return errors.New("--rounds, --requests, --connections, --services and --settle must be positive, and --rows and --nodes not empty")
+	case !(o.rate >= 0):
+		return errors.New("--rate must not be negative")
 	case o.requests > maxRegistrations/o.Rounds || o.Services > maxRegistrations/comparedInstances:
 		return fmt.Errorf("a start may register at most %d instances: lower --rounds, --requests or --services", maxRegistrations)
 	}
@@ -172,6 +176,10 @@ func (o *comparison) scenario(row string) scenario {
 		"grpc-new": {
 			name: "gRPC registration, new service", protocol: overGRPC{}, request: Fleet.registerOverGRPC, success: grpcSuccess,
 			fleet: fleet(total, 1), writes: instanceData, creates: true,
+		},
+		"grpc-config": {
+			name: "gRPC configuration, published", protocol: overGRPC{}, success: grpcSuccess, fleet: fleet(1, 1), writes: configData,
+			request: func(f Fleet, i int) []byte { return f.publishOverGRPC(f.config(i), configContent(i)) },
 		},
 	}[row]
 }

@@ -73,6 +73,7 @@ func TestCompareRejectsBadOptions(t *testing.T) {
 		"--starts 1":                            "at least 2",
 		"--rounds 0":                            "must be positive",
 		"--requests 1000000":                    "at most",
+		"--rate -1":                             "not be negative",
 		"--rows beat":                           "choose from",
 		"--nodes 2":                             "--nodes must be",
 		"--bare --server a=127.0.0.1:1":         "give the --pid",

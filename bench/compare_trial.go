@@ -152,7 +152,7 @@ func (o *comparison) populate(ctx context.Context, c scenario, s *contender) err
 func (o *comparison) alternate(ctx context.Context, c scenario, all []*contender, first int) error {
 	send := func(s *contender, from, count int) (Outcome, time.Duration, error) {
 		request := c.requestsTo(s.target)
-		w := workload{requests: build(count, func(i int) []byte { return request(from + i) }), success: s.success, once: true}
+		w := workload{requests: build(count, func(i int) []byte { return request(from + i) }), success: s.success, once: true, rate: o.rate}
 		c.claim(s.target, 0, from+count)
 		before := s.cpuTime()
 		result, err := s.generator.run(ctx, w)
