@@ -47,7 +47,8 @@ type clientConn struct {
 
 func (s *Server) newConn(raw net.Conn) *clientConn {
 	c := &clientConn{set: &s.conns, bufferSize: readBufferSize, pacedConn: pacedConn{
-		Conn: socket.Direct(raw), reads: slidingDeadline{timeout: s.cfg.ReadTimeout}, writes: slidingDeadline{timeout: s.cfg.WriteTimeout},
+		Conn: socket.Direct(raw), stages: &s.stages,
+		reads: slidingDeadline{timeout: s.cfg.ReadTimeout}, writes: slidingDeadline{timeout: s.cfg.WriteTimeout},
 	}}
 	if remote, ok := raw.RemoteAddr().(*net.TCPAddr); ok {
 		c.ip = remote.AddrPort().Addr().Unmap()

@@ -4,6 +4,8 @@ import (
 	"net"
 	"sync/atomic"
 	"time"
+
+	"nactor/internal/sys/stage"
 )
 
 // pacedConn is a connection whose timeouts apply to progress rather than to the whole transfer:
@@ -11,6 +13,7 @@ import (
 // client that transfers less than a chunk per timeout is disconnected.
 type pacedConn struct {
 	net.Conn
+	stages        *stage.Stages // a stage ends after a read, and before a write
 	reads, writes slidingDeadline
 	read, written int  // bytes since the last full chunk
 	smallBuffer   bool // the kernel's send buffer has been reduced
@@ -90,6 +93,7 @@ func (c *pacedConn) Read(b []byte) (int, error) {
 		return 0, err
 	}
 	n, err := c.Conn.Read(b)
+	c.stages.End()
 	if c.read += n; c.read >= chunkSize {
 		c.read = 0
 		c.reads.extend()
@@ -102,6 +106,7 @@ func (c *pacedConn) Write(b []byte) (written int, err error) {
 	if string(b) == continueResponse {
 		return len(b), nil
 	}
+	c.stages.End()
 	c.writing.Store(true)
 	defer c.writing.Store(false)
 	if c.written+len(b) >= chunkSize && !c.smallBuffer {

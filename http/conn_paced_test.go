@@ -7,6 +7,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"nactor/internal/sys/stage"
 )
 
 // Each chunk extends the deadline, and a stalled connection times out.
@@ -20,7 +22,7 @@ func testPaced(t *testing.T) {
 	}{{false, 2 * chunks * chunkSize}, {true, 2 * chunks * chunkSize}, {true, chunkSize / 4}} {
 		local, remote := net.Pipe()
 		defer local.Close()
-		c := &pacedConn{Conn: local, reads: slidingDeadline{timeout: timeout}, writes: slidingDeadline{timeout: timeout}}
+		c := &pacedConn{Conn: local, stages: new(stage.Stages), reads: slidingDeadline{timeout: timeout}, writes: slidingDeadline{timeout: timeout}}
 		transfer, setDeadline := c.Read, c.SetReadDeadline
 		peerTransfer := remote.Write
 		if tt.write {

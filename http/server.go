@@ -17,6 +17,7 @@ import (
 	backup "nactor/internal/backup/server"
 	"nactor/internal/logging"
 	"nactor/internal/naming"
+	"nactor/internal/sys/stage"
 	"nactor/internal/sys/wake"
 )
 
@@ -30,6 +31,7 @@ type Server struct {
 	largeHeaders *fasthttp.Server // see serveLargeHeader
 	consolePort  *fasthttp.Server
 	conns        connSet
+	stages       stage.Stages
 	metrics      *metrics
 	pushes       pushBaseline
 	ownedCounts  cached[ownedCounts]
