@@ -88,7 +88,7 @@ type Health struct {
 // better returns the ready nodes that make more progress than m with the raft store, and those that
 // do with the database.
 func (ms *Members) better(m *Member) (store, database []*Member) {
-	lacksDatabase := m.Database == DatabaseDown || m.Database != DatabaseUnknown && ms.Strayed(m)
+	lacksDatabase := m.Database == DatabaseDown || (m.Database != DatabaseUnknown && ms.Strayed(m))
 	for _, o := range ms.list {
 		if o.ID == m.ID || !o.Up() || o.State != Ready {
 			continue

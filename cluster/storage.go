@@ -59,7 +59,7 @@ func (m *Member) outnumberedAmong(others []*Member) string {
 // being restored may be about to change.
 func (m *Member) differsFrom(o *Member) bool {
 	known := m.DatabaseID != "" && o.DatabaseID != "" && o.Database != DatabaseRestoring
-	return m.embedded() != o.embedded() || known && m.DatabaseID != o.DatabaseID
+	return m.embedded() != o.embedded() || (known && m.DatabaseID != o.DatabaseID)
 }
 
 // Strayed reports whether m is on another database than a majority of the nodes that are up, which all

@@ -104,7 +104,7 @@ func (r *request) searchRegistry(text string, services, instances *ranking) {
 		if !r.canRead(v.Key) {
 			return
 		}
-		if containsLower(v.Key.Name, text) || namesGroup && containsLower(v.Key.Grouped(), text) {
+		if containsLower(v.Key.Name, text) || (namesGroup && containsLower(v.Key.Grouped(), text)) {
 			services.add(adminapi.SearchResult{Kind: "service", Namespace: v.Key.Namespace, Group: v.Key.Group, Name: v.Key.Name})
 		}
 		for _, in := range v.Instances {

@@ -33,7 +33,7 @@ func (d *Directory) RememberDatabase(ctx context.Context) {
 		}
 		lastUsed, version, err := d.Raft.Document(databaseDocument)
 		inUse := func(m *cluster.Member) bool { return m.Serving() && m.DatabaseID == string(lastUsed) }
-		if err != nil || len(lastUsed) > 0 && slices.ContainsFunc(d.Members().All(), inUse) {
+		if err != nil || (len(lastUsed) > 0 && slices.ContainsFunc(d.Members().All(), inUse)) {
 			return
 		}
 		ctx, cancel := context.WithTimeout(ctx, timeouts.Request)

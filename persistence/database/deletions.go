@@ -46,7 +46,7 @@ func (l loss) lostKeys(d *difference, restored bool) map[configs.Key]bool {
 	}
 	lost := keySet(d.vanishedKeys, true)
 	for n := range d.missing {
-		lost[n.Key] = lost[n.Key] || restored && !d.deleted[n.Key]
+		lost[n.Key] = lost[n.Key] || (restored && !d.deleted[n.Key])
 	}
 	return lost
 }
@@ -177,7 +177,7 @@ func (s *Store) recordDeletions(ctx context.Context, entries []*configs.HistoryE
 		if s.index.hasVanished(n.Key) {
 			vanished = append(vanished, n.Key)
 		}
-		if e != nil && e.Main != nil || !isAddressable(n.Key) {
+		if (e != nil && e.Main != nil) || !isAddressable(n.Key) {
 			continue
 		}
 		scope := configs.FullHistory

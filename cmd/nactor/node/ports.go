@@ -113,7 +113,7 @@ func (n *Node) withTLS(purpose string, ln net.Listener, t settings.TLS) (net.Lis
 	}
 	var logLimit logging.Limiter
 	allowPlain := func(from net.Addr) bool {
-		allowed := t.AllowPlain || t.AllowLocalPlain && n.isLocal(from)
+		allowed := t.AllowPlain || (t.AllowLocalPlain && n.isLocal(from))
 		if !allowed && logLimit.Allow(time.Now(), time.Minute) {
 			n.logs.Main.Warn("rejected a plaintext connection: see docs/authentication.md#tls", "port", purpose, "from", from)
 		}

@@ -29,7 +29,7 @@ func SameUser(local, peer netip.AddrPort) bool {
 	if !found { // Java uses IPv6 sockets for IPv4 addresses too
 		uid, found = findOwner("tcp6", tableAddr(peer, 16)+" "+tableAddr(local, 16))
 	}
-	return found && (uid == 0 || uid == os.Geteuid() && !sharedID())
+	return found && (uid == 0 || (uid == os.Geteuid() && !sharedID()))
 }
 
 // sharedID reports whether the kernel shows other users under the ID of this process's user.
